@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
@@ -22,9 +23,7 @@ func (all *Covers) Add(b Blocked, e lag.Evidence) {
 		all.add(lag.Covered{Topic: key.Topic, Partition: key.Partition, Producer: lag.ProducerID(key.ProducerID), Start: lag.Offset(key.StartOffset)})
 	}
 	all.AddBehind(b.Partition, e.Behind)
-	for _, c := range e.Elsewhere {
-		all.add(c)
-	}
+	all.add(e.Elsewhere...)
 }
 
 // AddBehind adds the live ones among the transactions behind a partition's blocker.
@@ -42,11 +41,7 @@ func (all *Covers) addOpen(examined []*Open) {
 	}
 }
 
-func (all *Covers) add(c lag.Covered) {
-	if !slices.Contains(*all, c) {
-		*all = append(*all, c)
-	}
-}
+func (all *Covers) add(more ...lag.Covered) { *all = slicesx.AppendNew(*all, more...) }
 
 // AddTo sets Elsewhere in the evidence on a blocker, and reports whether its producer covers any such records.
 func (all Covers) AddTo(b Blocked, e *lag.Evidence) bool {

@@ -3,6 +3,7 @@ package evidence
 import (
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
@@ -54,13 +55,7 @@ func reachOf(f finding) Reach {
 
 func (r *Reach) addPartitionsOf(t transaction) {
 	for _, tp := range t.Partitions { // its last record before the end lists all of them
-		r.add(tp.Topic)
-	}
-}
-
-func (r *Reach) add(topic string) {
-	if !slices.Contains(r.topics, topic) {
-		r.topics = append(r.topics, topic)
+		r.topics = slicesx.AppendNew(r.topics, tp.Topic)
 	}
 }
 
@@ -70,9 +65,7 @@ func Union(all []Reach) Reach {
 	for _, r := range all {
 		union.known = union.known && r.known
 		union.addedByClient = union.addedByClient || r.addedByClient
-		for _, topic := range r.topics {
-			union.add(topic)
-		}
+		union.topics = slicesx.AppendNew(union.topics, r.topics...)
 	}
 	return union
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
@@ -104,9 +105,7 @@ func examine(ctx context.Context, cluster *logread.Cluster, open []*Open) {
 	var partitions []logread.TopicPartition
 	for _, o := range open {
 		subjects = append(subjects, &o.Subject)
-		if !slices.Contains(partitions, o.Partition) {
-			partitions = append(partitions, o.Partition)
-		}
+		partitions = slicesx.AppendNew(partitions, o.Partition)
 	}
 	Gather(ctx, cluster, subjects)
 	now := cluster.Producers(ctx, partitions...)

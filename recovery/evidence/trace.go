@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
@@ -86,9 +87,7 @@ func (t Trace) Leads(s *Stretch) bool {
 func (t Trace) Known() bool { return len(t.epochs) > 0 }
 
 // HasEpochsOf reports whether a trace has records of every epoch of another one.
-func (t Trace) HasEpochsOf(other Trace) bool {
-	return !slices.ContainsFunc(other.epochs, func(epoch int16) bool { return !slices.Contains(t.epochs, epoch) })
-}
+func (t Trace) HasEpochsOf(other Trace) bool { return slicesx.ContainsAll(t.epochs, other.epochs) }
 
 // EndsWith reports whether a write in another partition has the last epoch and the period of the trace.
 func (t Trace) EndsWith(w proof.LastWrite) bool {

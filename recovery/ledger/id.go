@@ -11,6 +11,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -86,12 +87,7 @@ type Manifest []*Copies
 
 // In returns the copies in a partition, or nil.
 func (m Manifest) In(destination Digest) *Copies {
-	for _, c := range m {
-		if c.Destination == destination {
-			return c
-		}
-	}
-	return nil
+	return slicesx.Find(m, func(c *Copies) bool { return c.Destination == destination })
 }
 
 // Limits that keep an ID below 4,096 characters, in bytes before base64. Kafka allows

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
@@ -43,10 +44,7 @@ type claims struct {
 
 // find returns the claim on a transaction, or nil.
 func (cs *claims) find(at place, key proof.Key) *claim {
-	if i := slices.IndexFunc(cs.byPlace[at], func(c *claim) bool { return c.Key == key }); i >= 0 {
-		return cs.byPlace[at][i]
-	}
-	return nil
+	return slicesx.Find(cs.byPlace[at], func(c *claim) bool { return c.Key == key })
 }
 
 // add returns the claim on a transaction, which it creates if necessary.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 )
@@ -148,7 +149,7 @@ func (all *outages) advanceElections(view *lag.View, known *claims) {
 			continue
 		}
 		// A leader that keeps changing must not pile up checks of the same transactions.
-		repeated := !slices.ContainsFunc(c.open, func(start int64) bool { return !slices.Contains(awaited[c.place], start) })
+		repeated := slicesx.ContainsAll(awaited[c.place], c.open)
 		unwatched := view.Ended.Sub(c.since) > forgetAfter && view.Complete() && partitionAt(view, c.place) == nil
 		if repeated || unwatched {
 			c.state = checkDone

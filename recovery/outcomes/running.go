@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
@@ -122,11 +123,7 @@ func (r *running) follows(p *lag.PartitionView) bool {
 
 // includes reports whether the read covers everything that another would.
 func (r *running) includes(other *running) bool {
-	return containsAll(r.spanning, other.spanning) && containsAll(r.blocker.Unwatched, other.blocker.Unwatched)
-}
-
-func containsAll[T comparable](list, values []T) bool {
-	return !slices.ContainsFunc(values, func(v T) bool { return !slices.Contains(list, v) })
+	return slicesx.ContainsAll(r.spanning, other.spanning) && slicesx.ContainsAll(r.blocker.Unwatched, other.blocker.Unwatched)
 }
 
 // examine sets the evidence of a partition's blocker, and starts the needed read unless an earlier one covers it.

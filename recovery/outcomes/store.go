@@ -7,6 +7,7 @@ import (
 
 	"github.com/klauspost/compress/s2"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
 
@@ -64,10 +65,7 @@ func (s *store) drop(at place, key proof.Key) {
 
 // find returns the proof on a transaction, or nil.
 func (s *store) find(at place, key proof.Key) *kept {
-	if i := slices.IndexFunc(s.byPlace[at], func(k *kept) bool { return k.key == key }); i >= 0 {
-		return s.byPlace[at][i]
-	}
-	return nil
+	return slicesx.Find(s.byPlace[at], func(k *kept) bool { return k.key == key })
 }
 
 // list returns the selected proofs, by partition and start offset.

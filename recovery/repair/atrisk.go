@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
@@ -163,7 +164,7 @@ func (s *search) scanElections(ctx context.Context, since time.Time) (suspected 
 		return !x.SuggestsWrongMarker(spanOutage[x.Key()]) || isHarmlessOffsetCommit(ctx, x)
 	})
 	for _, x := range s.named {
-		suspected = appendNew(suspected, x.Partition)
+		suspected = slicesx.AppendNew(suspected, x.Partition)
 	}
 	return suspected
 }

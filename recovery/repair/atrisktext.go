@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/recovery/result"
 )
@@ -19,7 +20,7 @@ func (p *Plan) writeAtRisk(out *strings.Builder, commands Commands) {
 		case !f.AtRisk, f.records != nil:
 		case f.covering != nil:
 			fmt.Fprintf(out, "At risk: %s.\n", f.Detail)
-			producers = appendNew(producers, *f.ProducerID)
+			producers = slicesx.AppendNew(producers, *f.ProducerID)
 		case f.needsPlan:
 			fmt.Fprintf(out, "Undelivered: %s.\n", f.Detail)
 			ended = append(ended, f.Place)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/recovery/restore"
 	"github.com/lso-exporter/lso-exporter/recovery/result"
 )
@@ -171,12 +172,12 @@ func (p *Plan) ConclusionText(c result.Conclusion, commands Commands) string {
 		case f.State != result.Hanging:
 		case p.confirmsHangOf(*f.ProducerID):
 			fmt.Fprintf(&out, "Still hanging outside the selection: %s.\n", f.Place)
-			producers = appendNew(producers, fmt.Sprint("--producer-id=", *f.ProducerID))
+			producers = slicesx.AppendNew(producers, fmt.Sprint("--producer-id=", *f.ProducerID))
 		default:
 			fmt.Fprintf(&out, "Also open outside the selection: %s.\n", f.Place)
 		}
 		if f.needsPlan && !f.AtRisk {
-			ranges = appendNew(ranges, rangeFlag(f.Place))
+			ranges = slicesx.AppendNew(ranges, rangeFlag(f.Place))
 		}
 	}
 	if len(producers) > 0 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
@@ -116,7 +117,7 @@ func (d Decision) question() question {
 func (d Decision) partitions() string {
 	var names []string
 	for _, u := range d {
-		names = appendNew(names, fmt.Sprintf("%s-%d", u.Topic, u.Partition))
+		names = slicesx.AppendNew(names, fmt.Sprintf("%s-%d", u.Topic, u.Partition))
 	}
 	if len(names) == 1 {
 		return names[0]

@@ -66,14 +66,11 @@ func (p *Plan) addDeleted(deleted []Range, found []restore.AbortedTransaction, s
 
 // accountsFor reports whether a range's transaction is given up, or is judged in full from a backup.
 func (p *Plan) accountsFor(r Range, found []restore.AbortedTransaction) bool {
-	for _, a := range found {
+	return slices.ContainsFunc(found, func(a restore.AbortedTransaction) bool {
 		judgedFromBackup := a.Saved && !a.Unjudged && len(a.Doubtful) == 0
 		givenUp := a.Accepted || p.request.AcceptLoss
-		if r.names(a.TopicPartition(), a.StartOffset) && (judgedFromBackup || givenUp) {
-			return true
-		}
-	}
-	return false
+		return r.names(a.TopicPartition(), a.StartOffset) && (judgedFromBackup || givenUp)
+	})
 }
 
 // hasDeletedRecords reports whether a backup has deleted records of a range's transaction. The file may be nil.

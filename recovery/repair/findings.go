@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/result"
@@ -136,15 +137,5 @@ func (p *Plan) unresolved() (list []Unresolved) {
 }
 
 func (p *Plan) warn(format string, a ...any) {
-	p.Warnings = appendNew(p.Warnings, fmt.Sprintf(format, a...))
-}
-
-// appendNew appends the values that a list does not have yet.
-func appendNew[T comparable](list []T, values ...T) []T {
-	for _, v := range values {
-		if !slices.Contains(list, v) {
-			list = append(list, v)
-		}
-	}
-	return list
+	p.Warnings = slicesx.AppendNew(p.Warnings, fmt.Sprintf(format, a...))
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/restore"
@@ -55,7 +56,7 @@ func (s *search) warnOfHiddenTransactions(failures []error) {
 		if !ok {
 			continue
 		}
-		s.plan.inHiddenTopics = appendNew(s.plan.inHiddenTopics, e.Key.ProducerID)
+		s.plan.inHiddenTopics = slicesx.AppendNew(s.plan.inHiddenTopics, e.Key.ProducerID)
 		if s.hasProducer(e.Key.ProducerID) {
 			s.plan.warn("Producer %d has a transaction in %s that may hang or be undelivered. Checking it needs the Read ACL on that topic.", e.Key.ProducerID, placeOf(e.Key))
 		}

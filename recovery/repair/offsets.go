@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
@@ -104,7 +105,7 @@ func (s *search) checkOffsetCommits(ctx context.Context, origins []origin) {
 			s.plan.add(finding{Entry: result.Entry{State: result.Unchecked, Detail: detail, Hypothetical: true}})
 		}
 		if o.item.hasHiddenOffsetCommits() {
-			s.plan.inHiddenTopics = appendNew(s.plan.inHiddenTopics, o.item.ProducerID)
+			s.plan.inHiddenTopics = slicesx.AppendNew(s.plan.inHiddenTopics, o.item.ProducerID)
 		}
 		if s.abortsOffsetsOfOutput(o) {
 			s.plan.note(result.In(o.partition).Of(o.trace.ProducerID), result.OffsetsAborted, "")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/result"
@@ -85,7 +86,7 @@ func (s *search) leads(ctx context.Context, origins []origin, wanted func(topic 
 		partitions := slices.DeleteFunc(slices.Clone(o.trace.Partitions), unwanted)
 		for _, tp := range all {
 			if _, wrote := producers[tp].ByID[o.trace.ProducerID]; wrote {
-				partitions = appendNew(partitions, tp)
+				partitions = slicesx.AppendNew(partitions, tp)
 			}
 		}
 		for _, tp := range partitions {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
@@ -45,7 +46,7 @@ func (p *Plan) hasWritten() bool {
 func (p *Plan) rest() *Plan {
 	rest := &Plan{request: Request{Rewrite: p.request.Rewrite, Kept: p.request.Kept}}
 	for _, i := range p.Transactions {
-		rest.request.ProducerIDs = appendNew(rest.request.ProducerIDs, i.ProducerID)
+		rest.request.ProducerIDs = slicesx.AppendNew(rest.request.ProducerIDs, i.ProducerID)
 	}
 	return rest
 }
@@ -161,7 +162,7 @@ func (p *Plan) adopt(rest *Plan) (warnings []string) {
 			p.findings = slices.DeleteFunc(p.findings, func(old finding) bool { return f.Includes(old.Place) })
 		}
 	}
-	p.inHiddenTopics = appendNew(p.inHiddenTopics, rest.inHiddenTopics...)
+	p.inHiddenTopics = slicesx.AppendNew(p.inHiddenTopics, rest.inHiddenTopics...)
 	rest.findings = slices.DeleteFunc(rest.findings, p.knows)
 	for _, line := range rest.unexaminedByReason() {
 		warnings = append(warnings, "The transactions may also hang or have a wrong marker outside the selection: "+line+".")

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
@@ -136,9 +137,7 @@ func (req Request) partitions(cluster *logread.Cluster) ([]logread.TopicPartitio
 	var all []logread.TopicPartition
 	if req.onlyRanges() {
 		for _, r := range req.Ranges {
-			if !slices.Contains(all, r.TopicPartition) {
-				all = append(all, r.TopicPartition)
-			}
+			all = slicesx.AppendNew(all, r.TopicPartition)
 		}
 		return all, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
 	"github.com/lso-exporter/lso-exporter/recovery/result"
@@ -30,9 +31,9 @@ func (p *Plan) Resumption(c result.Conclusion) []string {
 	var free []string
 	for _, i := range repaired {
 		if open[i.ProducerID] {
-			lines = appendNew(lines, fmt.Sprintf("The producer %s has another open transaction. If it is stopped, run diagnose before you start it.", i.producerName()))
+			lines = slicesx.AppendNew(lines, fmt.Sprintf("The producer %s has another open transaction. If it is stopped, run diagnose before you start it.", i.producerName()))
 		} else {
-			free = appendNew(free, i.producerName())
+			free = slicesx.AppendNew(free, i.producerName())
 		}
 	}
 	if len(free) == 0 {
@@ -100,9 +101,9 @@ func (p *Plan) partitionLines(items []*Item) (lines []string) {
 		case i.aborted != nil: // it had its marker before
 		case p.producersAfter[i.open.Partition].Err != nil: // another transaction may hold it
 		case p.isStillHeld(i.open.Partition):
-			held = appendNew(held, i.open.Partition.String())
+			held = slicesx.AppendNew(held, i.open.Partition.String())
 		default:
-			unblocked = appendNew(unblocked, i.open.Partition.String())
+			unblocked = slicesx.AppendNew(unblocked, i.open.Partition.String())
 		}
 	}
 	if len(unblocked) > 0 {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/restore"
@@ -106,10 +107,10 @@ func skippedLines(items []*Item) (lines []string) {
 func hints(items []*Item) (lines []string) {
 	for _, i := range items {
 		if i.Restore != nil {
-			lines = appendNew(lines, i.Restore.Notes...)
+			lines = slicesx.AppendNew(lines, i.Restore.Notes...)
 		}
 		for _, w := range i.Warnings {
-			lines = appendNew(lines, "WARNING: "+w)
+			lines = slicesx.AppendNew(lines, "WARNING: "+w)
 		}
 	}
 	return lines

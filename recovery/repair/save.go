@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/result"
@@ -162,12 +163,7 @@ func (i *Item) transaction(ctx context.Context, cluster *logread.Cluster) (*back
 
 // in returns the item's transaction in a backup, or nil.
 func (i *Item) in(saved []*backup.Transaction) *backup.Transaction {
-	for _, t := range saved {
-		if t.Is(i.open.Partition, i.ProducerID, i.StartOffset) {
-			return t
-		}
-	}
-	return nil
+	return slicesx.Find(saved, func(t *backup.Transaction) bool { return t.Is(i.open.Partition, i.ProducerID, i.StartOffset) })
 }
 
 // savedIn reports whether a backup has exact copies of all the item's records, and no other plan.

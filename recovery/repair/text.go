@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 	"github.com/lso-exporter/lso-exporter/recovery/restore"
@@ -150,7 +151,7 @@ func (p *Plan) writeGroup(out *strings.Builder, group []*Item) {
 			extent = fmt.Sprint("ended, from offset ", i.StartOffset)
 		}
 		partitions = append(partitions, fmt.Sprintf("%s, %s", i.open.Partition, extent))
-		facts = appendNew(facts, i.Evidence...)
+		facts = slicesx.AppendNew(facts, i.Evidence...)
 	}
 	if len(facts) > maxLines {
 		facts = append(facts[:maxLines], "The rest is in --output json.")
@@ -213,12 +214,7 @@ func (i *Item) explainReason() string {
 
 // onlyRecordsOutcome reports whether a group has nothing to copy, and only a statement to record.
 func onlyRecordsOutcome(group []*Item) bool {
-	for _, i := range group {
-		if i.Action != Finish || !i.aborted.Closed {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(group, func(i *Item) bool { return i.Action != Finish || !i.aborted.Closed })
 }
 
 // copyingIn returns the items that have a plan for copies.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
@@ -29,7 +30,7 @@ func (r *Repairer) findAborted(ctx context.Context, cluster *logread.Cluster, p 
 		return nil, err
 	}
 	s.excuseHidden(ctx, items)
-	p.Warnings = appendNew(p.Warnings, p.gapWarnings()...)
+	p.Warnings = slicesx.AppendNew(p.Warnings, p.gapWarnings()...)
 	if len(items)+len(p.Transactions)+len(p.unresolved()) > 0 {
 		return items, nil
 	}
@@ -98,7 +99,7 @@ func (p *Plan) abortedIn(ctx context.Context, scanned *search, partitions []logr
 			continue
 		}
 		if a.Unjudged {
-			scanned.deleted = appendNew(scanned.deleted, i.start())
+			scanned.deleted = slicesx.AppendNew(scanned.deleted, i.start())
 		}
 		p.addRemainder(&a, answered)
 		if !a.Closed || req.actsOnDoubt(&a) {
@@ -140,9 +141,7 @@ func (p *Plan) addSuspects(to *restore.Search, scanned *search, answered answers
 		to.Judged[j.Key] = j
 		reopened, _ := answered.reopened(j.Key)
 		to.Reopened[j.Key] = reopened.Union(scanned.confirmedIn(x))
-		if !slices.Contains(to.Partitions, x.Partition) {
-			to.Partitions = append(to.Partitions, x.Partition)
-		}
+		to.Partitions = slicesx.AppendNew(to.Partitions, x.Partition)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/recovery/evidence"
@@ -277,15 +278,12 @@ func (c *Claim) apply(s Statement) (stated ledger.Spans) {
 
 // savedAs returns the backup of a claim's transaction, or nil.
 func (s Search) savedAs(cluster *logread.Cluster, c *Claim) *backup.Transaction {
-	for _, t := range s.Saved {
+	return slicesx.Find(s.Saved, func(t *backup.Transaction) bool {
 		sameTransaction := t.ClusterID == cluster.ID && t.Is(c.TopicPartition(), c.ProducerID, c.StartOffset)
 		hasRecordOutcomes := t.Version > 1
 		isRestore := strings.HasPrefix(t.TransactionalID, ledger.Prefix)
-		if sameTransaction && hasRecordOutcomes && !isRestore {
-			return t
-		}
-	}
-	return nil
+		return sameTransaction && hasRecordOutcomes && !isRestore
+	})
 }
 
 // outcomesIn returns the records of a backup by their outcome, and the last offset.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/recovery/ledger"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
@@ -148,12 +149,7 @@ func (d *destination) catchUp(ctx context.Context, l *ledger.Ledger) error {
 
 // originalsOf returns the open saved transaction that a producer's batch belongs to or ends.
 func (d *destination) originalsOf(b *logread.Batch) *saved {
-	for _, s := range d.saved {
-		if s.awaitsMarkerOf(b.ProducerID) && b.LastOffset() >= s.StartOffset {
-			return s
-		}
-	}
-	return nil
+	return slicesx.Find(d.saved, func(s *saved) bool { return s.awaitsMarkerOf(b.ProducerID) && b.LastOffset() >= s.StartOffset })
 }
 
 func (d *destination) readMarker(b *logread.Batch) {

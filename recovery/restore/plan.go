@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/backup"
 	"github.com/lso-exporter/lso-exporter/recovery/ledger"
@@ -144,9 +145,7 @@ func (i *Item) details(said map[string]bool) (lines []string) {
 }
 
 func (p *Plan) warn(format string, a ...any) {
-	if text := fmt.Sprintf(format, a...); !slices.Contains(p.Warnings, text) {
-		p.Warnings = append(p.Warnings, text)
-	}
+	p.Warnings = slicesx.AppendNew(p.Warnings, fmt.Sprintf(format, a...))
 }
 
 // refuse records the first obstacle.

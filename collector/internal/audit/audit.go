@@ -20,6 +20,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
 	"github.com/lso-exporter/lso-exporter/collector/internal/metadata"
 	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -37,12 +38,7 @@ const (
 // Read audits the topics that filter accepts and the internal ones. It gets the metadata
 // from a seed or from any broker that the round already knows.
 func Read(ctx context.Context, c broker.Caller, filter func(topic string) bool) (sample lag.AuditSample) {
-	order := c.Pool.Seeds()
-	for _, id := range c.Brokers() {
-		if !slices.Contains(order, id) {
-			order = append(order, id)
-		}
-	}
+	order := slicesx.AppendNew(c.Pool.Seeds(), c.Brokers()...)
 	var topo *topology.Topology
 	// A broker that another one stands in for does not fail the audit.
 	err := c.Caller(broker.Required).Race(ctx, order, kmsg.MetadataRequest{}, func(_ int32, resp *kmsg.MetadataResponse) bool {

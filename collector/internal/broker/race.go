@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -58,9 +59,7 @@ func (c Caller) Race(ctx context.Context, order []int32, req kmsg.MetadataReques
 	for _, id := range order {
 		if err := failures[id]; err != nil {
 			// A broker may have the same address as a seed.
-			if line := strings.Join(strings.Fields(err.Error()), " "); !slices.Contains(lines, line) {
-				lines = append(lines, line)
-			}
+			lines = slicesx.AppendNew(lines, strings.Join(strings.Fields(err.Error()), " "))
 		}
 	}
 	return errors.New(cmp.Or(strings.Join(lines, "\n"), "no broker returned current metadata"))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -163,9 +164,7 @@ func (r *Round) turn() *turn {
 // expect makes this round and the next ones keep time for a need.
 func (r *Round) expect(id int32, n need) {
 	r.Pool.health(id).wanted[n] = want{r.Number, r.contact(id).outcomes[n]}
-	if !slices.Contains(r.Pool.waiting, n) {
-		r.Pool.waiting = append(r.Pool.waiting, n)
-	}
+	r.Pool.waiting = slicesx.AppendNew(r.Pool.waiting, n)
 }
 
 // record notes the outcome of a need.

@@ -3,6 +3,7 @@ package groups
 import (
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -83,8 +84,5 @@ func (e *entry) finishSearch(mayBeHidden func(topic string) bool) {
 }
 
 func partitionsOn(topics []lag.TopicPartitions, topic string) []int32 {
-	if i := slices.IndexFunc(topics, func(t lag.TopicPartitions) bool { return t.Topic == topic }); i >= 0 {
-		return topics[i].Partitions
-	}
-	return nil
+	return slicesx.Find(topics, func(t lag.TopicPartitions) bool { return t.Topic == topic }).Partitions
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 )
 
 // deniedRounds is how many sweeps apart a denied internal topic is requested by
@@ -24,7 +25,7 @@ type query struct {
 }
 
 func (q *query) covers(names []string) bool {
-	return q.names == nil || names != nil && !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(q.names, name) })
+	return q.names == nil || names != nil && slicesx.ContainsAll(q.names, names)
 }
 
 func (q *query) request(round int) kmsg.MetadataRequest {
