@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -164,9 +165,9 @@ var alertSettings = []setting{
 	duration("alerts.keep_firing", "alerts.keep-firing", "How long an alert keeps firing after its condition was last seen. This covers gaps and exporter restarts. Use `0s` for Prometheus before 2.42.",
 		func(c *Config) *time.Duration { return &c.Alerts.KeepFiring }, 0, week),
 	namesHost(plainText("alerts.runbooks", "alerts.runbooks", "Base URL of the runbooks that alerts and the chart's dashboards link to. An exporter serves them under /runbooks/.",
-		func(c *Config) *string { return &c.Alerts.Runbooks }, baseURL)),
+		func(c *Config) *string { return &c.Alerts.Runbooks }, CheckBaseURL)),
 	namesHost(plainText("alerts.grafana_url", "alerts.grafana-url", "Base URL of the Grafana that has the dashboards. If it is set, the rules give each alert a link to its dashboard.",
-		func(c *Config) *string { return &c.Alerts.GrafanaURL }, grafanaURL)),
+		func(c *Config) *string { return &c.Alerts.GrafanaURL }, noneOr(grafanaURL))),
 }
 
 func defaultAlerts() Alerts {
@@ -189,16 +190,14 @@ func defaultAlerts() Alerts {
 
 // resolveAlerts derives the thresholds that depend on the sweep interval.
 func (c *Config) resolveAlerts(complain func(key, fault string)) {
-	if c.Alerts.ExporterStale == 0 {
-		c.Alerts.ExporterStale = 3*c.Sweep.Interval + 2*time.Minute
-	}
+	c.Alerts.ExporterStale = cmp.Or(c.Alerts.ExporterStale, 3*c.Sweep.Interval+2*time.Minute)
 	if least := 3 * c.Sweep.Interval; c.Alerts.ExporterStale < least {
 		complain("alerts.exporter_stale", fmt.Sprintf("is shorter than three times sweep.interval (%s), the age at which views expire; increase it", text.Duration(least)))
 	}
 }
 
-// baseURL accepts a URL to which a file name can be appended.
-func baseURL(text string) error {
+// CheckBaseURL accepts a URL to which a file name can be appended.
+func CheckBaseURL(text string) error {
 	if !strings.HasSuffix(text, "/") {
 		return errors.New("must end with a slash, such as https://wiki.example/runbooks/")
 	}
@@ -212,16 +211,10 @@ func baseURL(text string) error {
 // _validate.tpl repeats it.
 var plainURL = regexp.MustCompile(`(?i)^https?://[^/\s?#{}]+(/[^\s?#{}]*)?$`)
 
-// grafanaURL accepts a URL to which the path of a dashboard can be appended, or none.
+// grafanaURL accepts a URL to which the path of a dashboard can be appended.
 func grafanaURL(text string) error {
-	if text == "" {
-		return nil
-	}
 	if _, err := url.Parse(text); err != nil || !plainURL.MatchString(text) {
 		return errors.New("must be an http or https URL without a query, such as https://grafana.example/")
 	}
-	return baseURL(text + "/")
+	return CheckBaseURL(text + "/")
 }
-
-// CheckRunbooks returns why a text is not a valid alerts.runbooks, or nil.
-func CheckRunbooks(text string) error { return baseURL(text) }

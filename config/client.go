@@ -156,8 +156,7 @@ func (f *clientFile) take(keys ...string) (first clientValue) {
 			delete(f.unused, key)
 		}
 	}
-	first = f.resolve(first)
-	return first
+	return f.resolve(first)
 }
 
 // set assigns a value unless it is absent or empty.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -40,15 +41,11 @@ func defaultSweep() Sweep {
 // resolveTimeouts derives the timeouts that are not set and checks their order.
 func (c *Config) resolveTimeouts(complain func(key, fault string)) {
 	c.Sweep.FixedTimeout, c.Sweep.FixedRequestTimeout = c.Sweep.Timeout != 0, c.Kafka.RequestTimeout != 0
-	if c.Sweep.Timeout == 0 {
-		c.Sweep.Timeout = defaults.SweepTimeout(c.Sweep.Interval)
-	}
+	c.Sweep.Timeout = cmp.Or(c.Sweep.Timeout, defaults.SweepTimeout(c.Sweep.Interval))
 	if c.Sweep.Timeout > c.Sweep.Interval {
 		complain("sweep.timeout", fmt.Sprintf("must not exceed sweep.interval (%s); shorten it or lengthen the interval", text.Duration(c.Sweep.Interval)))
 	}
-	if c.Kafka.RequestTimeout == 0 {
-		c.Kafka.RequestTimeout = defaults.RequestTimeout(c.Sweep.Interval, c.Sweep.Timeout)
-	}
+	c.Kafka.RequestTimeout = cmp.Or(c.Kafka.RequestTimeout, defaults.RequestTimeout(c.Sweep.Interval, c.Sweep.Timeout))
 	if c.Kafka.RequestTimeout > c.Sweep.Timeout {
 		complain("kafka.request_timeout", fmt.Sprintf("is longer than sweep.timeout (%s); shorten it or lengthen sweep.timeout", text.Duration(c.Sweep.Timeout)))
 	}

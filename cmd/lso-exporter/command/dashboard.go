@@ -29,7 +29,7 @@ func dashboardCommand(app *kingpin.Application, p *cli.Process) {
 	command.Flag("alerts.runbooks", "Base URL of the runbooks that panels link to. Default: those in the project's repository.").
 		PlaceHolder("URL").SetValue(cli.Checked{Flag: "alerts.runbooks", Parse: func(base string) error {
 		runbooks = base
-		return config.CheckRunbooks(base)
+		return config.CheckBaseURL(base)
 	}})
 	// The links come last, because an address can contain the word "cluster".
 	adapt := func(dashboard []byte) []byte {

@@ -53,7 +53,7 @@ func parseNonNegative(text string) (int64, error) {
 }
 
 func checkRange(from, to lag.OptionalInt[int64]) error {
-	first, _ := from.Get()
+	first := from.OrZero()
 	if last, given := to.Get(); given && last < first {
 		return cli.Usage(fmt.Errorf("invalid range: --to %d must not be below --from %d", last, first))
 	}

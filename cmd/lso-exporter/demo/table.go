@@ -78,9 +78,9 @@ func partitionRows(v *lag.View) []row {
 			rows = append(rows, row{
 				name: fmt.Sprintf("%s-%d", topic.Name, p.Number), state: state, incident: incident,
 				cells: []cell{
-					{"START", offset(p.LogStart), true}, {"LSO", offset(p.LastStable), false},
-					{"HWM", offset(p.HighWatermark), false}, {"LEO", offset(p.LogEnd), true},
-					{"UNSTABLE", count(p.Unstable()), false}, {"UNREPLICATED", count(p.Unreplicated()), true},
+					{"START", number(p.LogStart), true}, {"LSO", number(p.LastStable), false},
+					{"HWM", number(p.HighWatermark), false}, {"LEO", number(p.LogEnd), true},
+					{"UNSTABLE", number(p.Unstable()), false}, {"UNREPLICATED", number(p.Unreplicated()), true},
 					{"STATE", text, false},
 				},
 			})
@@ -138,7 +138,7 @@ func groupRows(v *lag.View) []row {
 			rows = append(rows, row{
 				name: g.Name + " on " + topic.Topic, incident: notableState(topic.State),
 				cells: []cell{
-					{"LSO LAG", count(topic.LSOLag), false}, {"HWM LAG", count(topic.HWMLag), false}, {"WAITING", age(topic.HWMLagFor), false},
+					{"LSO LAG", number(topic.LSOLag), false}, {"HWM LAG", number(topic.HWMLag), false}, {"WAITING", age(topic.HWMLagFor), false},
 					{"STATE", topic.State.String(), false}, {"GROUP", groupState(g), true},
 				},
 			})
@@ -172,15 +172,8 @@ func age(d lag.OptionalInt[time.Duration]) string {
 	return ""
 }
 
-func offset(o lag.OptionalInt[lag.Offset]) string {
-	if v, ok := o.Get(); ok {
-		return fmt.Sprint(int64(v))
-	}
-	return ""
-}
-
-func count(c lag.OptionalInt[lag.Count]) string {
-	if v, ok := c.Get(); ok {
+func number[T lag.Offset | lag.Count](n lag.OptionalInt[T]) string {
+	if v, ok := n.Get(); ok {
 		return fmt.Sprint(int64(v))
 	}
 	return ""
