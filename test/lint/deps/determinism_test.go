@@ -44,7 +44,7 @@ func TestSimulatorIsDeterministic(t *testing.T) {
 // pure are the folders that only compute, because a result must depend only on samples. They are all
 // that lag and judge may import beyond the standard library. The types of a Kafka client, for example,
 // carry sentinels such as -1.
-var pure = []string{"lag", "judge", "internal/defaults", "internal/quote", "internal/text"}
+var pure = []string{"lag", "judge", "internal/defaults", "internal/quote", "internal/sorted", "internal/text"}
 
 // impure are the packages of the standard library that lag and judge must not import.
 var impure = []string{"context", "io", "math/rand", "math/rand/v2", "net", "net/http", "os", "sync", "sync/atomic"}
