@@ -143,8 +143,8 @@ func (r *reporter) describeOffsets(group string) string {
 
 // typeOf returns a group's type, which is unknown once the group is deleted.
 func (r *reporter) typeOf(group string) lag.GroupType {
-	if i := slices.IndexFunc(r.view.Groups, func(g lag.GroupView) bool { return g.Name == group }); i >= 0 {
-		return r.view.Groups[i].Type
+	if g := r.view.Group(group); g != nil {
+		return g.Type
 	}
 	return lag.UnknownGroup
 }

@@ -120,7 +120,7 @@ func (r *reporter) collectionErrors() {
 	}
 	r.groupsWithoutCommits()
 	for _, t := range r.Topics {
-		if r.topics[t] == nil {
+		if r.view.Topic(t) == nil {
 			r.omit(r.notListed("topic", t, r.TopicsFiltered))
 		}
 	}

@@ -155,7 +155,7 @@ func (r *reporter) explainOverdue(t *transactionDraft) {
 // outOfSync lists a topic's leaderless and under-replicated partitions.
 func (r *reporter) outOfSync(topic string) []string {
 	var list []string
-	if t := r.topics[topic]; t != nil {
+	if t := r.view.Topic(topic); t != nil {
 		for i := range t.Partitions {
 			switch p := &t.Partitions[i]; {
 			case p.Leader == lag.NoBroker:

@@ -23,7 +23,7 @@ func (r *reporter) explainPending(f *Group) {
 	switch {
 	case transaction != "":
 		f.meaning("The group's offsets are stored in %s, which %s blocks. They belong to that transaction or a later one.", partition, transaction)
-	case r.topics[offsetsTopic] != nil:
+	case r.view.Topic(offsetsTopic) != nil:
 		f.meaning("The group's offsets are stored in %s.", partition)
 	}
 	f.remedy("%s", r.stepForPending(f))

@@ -44,7 +44,7 @@ func (r *reporter) countGroups(wanted func(*Group) bool) int {
 
 // addEntries adds one entry for each kind among the rows of a group on a topic.
 func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []lag.GroupPartitionView) {
-	log := r.topics[t.Topic]
+	log := r.view.Topic(t.Topic)
 	if log == nil || len(rows) == 0 {
 		return
 	}
@@ -52,7 +52,7 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 	var causes map[*lag.GroupPartitionView]*condition.Condition
 	for i := range rows {
 		row := &rows[i]
-		kind := r.kindOf(g, t, row, history.Partition(log, row.Partition))
+		kind := r.kindOf(g, t, row, log.Partition(row.Partition))
 		if kind == "" {
 			continue
 		}

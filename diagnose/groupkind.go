@@ -96,9 +96,7 @@ func usualDelay(g *lag.GroupView, p *lag.PartitionView) time.Duration {
 
 // beyond reports whether a committed offset is above the high watermark in this sweep.
 func beyond(row *lag.GroupPartitionView, p *lag.PartitionView) bool {
-	committed, known := row.Committed.Get()
-	hwm, hwmKnown := p.HighWatermark.Get()
-	return known && hwmKnown && committed > hwm
+	return lag.KnownBelow(p.HighWatermark, row.Committed)
 }
 
 // lagFor returns the time lag at the group's isolation level.

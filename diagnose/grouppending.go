@@ -70,7 +70,7 @@ func identified(b *lag.Blocker) bool { return b.TransactionalID != "" || b.Produ
 
 // offsetsPartitionOf returns a group's partition of __consumer_offsets, or -1 if unknown.
 func (r *reporter) offsetsPartitionOf(group string) int32 {
-	if t := r.topics[offsetsTopic]; t != nil && len(t.Partitions) > 0 {
+	if t := r.view.Topic(offsetsTopic); t != nil && len(t.Partitions) > 0 {
 		return lag.CoordinatorPartition(group, len(t.Partitions))
 	}
 	return -1

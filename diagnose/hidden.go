@@ -41,7 +41,7 @@ func (r *reporter) aclsForDeniedTopics() {
 	}
 	var recent, old []grant.Name
 	for n, since := range r.denied {
-		switch inView := !n.Prefix && r.topics[n.Text] != nil; {
+		switch inView := !n.Prefix && r.view.Topic(n.Text) != nil; {
 		case inView || !r.covers(n):
 		case r.view.Ended.Sub(since) >= lag.HiddenAtMost: // the ACL may have outlived its topic
 			old = append(old, n)
@@ -85,7 +85,7 @@ func (r *reporter) covers(hidden grant.Name) bool {
 		return true
 	}
 	matches := func(topic string) bool {
-		visible := r.topics[topic] != nil && !r.view.Hides(topic) // a narrower ACL can open a topic under the prefix
+		visible := r.view.Topic(topic) != nil && !r.view.Hides(topic) // a narrower ACL can open a topic under the prefix
 		return !visible && grant.Names{hidden: true}.Covers(grant.Name{Text: topic})
 	}
 	if slices.ContainsFunc(r.Topics, matches) {

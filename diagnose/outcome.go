@@ -164,7 +164,7 @@ func (r *reporter) explainRestore(t *transactionDraft) {
 // offsetsEndangered reports whether the view shows committed offsets of the transaction's
 // producer that lack their marker.
 func (r *reporter) offsetsEndangered(t *transactionDraft) bool {
-	topic := r.topics[offsetsTopic]
+	topic := r.view.Topic(offsetsTopic)
 	if topic == nil || t.ProducerID == nil {
 		return false
 	}

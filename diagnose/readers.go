@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -43,7 +44,7 @@ func (r *reporter) indexConsumed(g *lag.GroupView) {
 		}
 	}
 	for _, t := range r.missingOffsets(g) {
-		for _, p := range r.topics[t.Topic].Partitions {
+		for _, p := range r.view.Topic(t.Topic).Partitions {
 			add(t.Topic, p.Number)
 		}
 	}
@@ -60,7 +61,7 @@ func (r *reporter) missingOffsets(g *lag.GroupView) (topics []*lag.GroupTopicVie
 	}
 	for _, name := range g.MissingOffsets {
 		t := cmp.Or(views[name], &lag.GroupTopicView{Topic: name})
-		if r.topics[name] != nil && !r.readsUncommitted(g.Name, t) {
+		if r.view.Topic(name) != nil && !r.readsUncommitted(g.Name, t) {
 			topics = append(topics, t)
 		}
 	}
@@ -127,7 +128,7 @@ func (r *reporter) indexBlocked(g *lag.GroupView) {
 		return
 	}
 	for _, t := range r.missingOffsets(g) {
-		log := r.topics[t.Topic]
+		log := r.view.Topic(t.Topic)
 		for i := range log.Partitions {
 			if p := &log.Partitions[i]; r.blockedBeforeFirstCommit(t, p) {
 				add(t.Topic, p.Number)
@@ -142,11 +143,9 @@ func (r *reporter) blockedBeforeFirstCommit(t *lag.GroupTopicView, p *lag.Partit
 	if !p.Below || !r.stallConfirmed(t.Topic, p.Number) {
 		return false
 	}
-	here := func(row lag.GroupPartitionView) bool { return row.Partition == p.Number }
-	if i := slices.IndexFunc(t.Uncommitted, here); i >= 0 {
-		row := &t.Uncommitted[i]
+	if row := history.Row(t.Uncommitted, p.Number); row != nil {
 		return row.Owner != nil && row.State != lag.StateUnknown && !row.HasUnread
 	}
 	heldFromStart := p.LastStable == p.LogStart
-	return heldFromStart && !slices.ContainsFunc(t.Partitions, here)
+	return heldFromStart && history.Row(t.Partitions, p.Number) == nil
 }

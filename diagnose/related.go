@@ -68,7 +68,7 @@ func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string
 		if r.judged.KeepsAbortingOn(application, name) && !failed.OnlyElsewhere(name, "") {
 			return true
 		}
-		topic := r.topics[name]
+		topic := r.view.Topic(name)
 		return topic != nil && slices.ContainsFunc(topic.Partitions, func(p lag.PartitionView) bool {
 			return lastHeld(p) && !failed.OnlyElsewhere(name, p.HolderID)
 		})

@@ -19,7 +19,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/auditcheck"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/grant"
-	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -170,8 +169,7 @@ type reporter struct {
 	// audited is the last audit, or nil.
 	audited *lag.Audit
 	// acls decides which of the missing ACLs are safe to grant.
-	acls   grant.Evidence
-	topics map[string]*lag.TopicView
+	acls grant.Evidence
 	// drafts are the blocking transactions, worst first. The report gets them once their advice is final.
 	drafts []*transactionDraft
 	// named holds the groups already listed under a transaction.
@@ -206,14 +204,10 @@ func (w *Watch) reporterWith(o Options) *reporter {
 	hidesGroups := covered.GroupsFiltered && len(w.options.Groups) == 0
 	o.TopicsFiltered = o.TopicsFiltered || hidesTopics
 	o.GroupsFiltered = o.GroupsFiltered || hidesGroups
-	r := &reporter{Options: o, Watch: w, view: w.last, selected: o.In(w.last), audited: cmp.Or(auditcheck.WithGroups(w.audit, w.last), w.last.Audit), topics: make(map[string]*lag.TopicView), named: make(map[groupOn]bool), report: &Report{
+	return &reporter{Options: o, Watch: w, view: w.last, selected: o.In(w.last), audited: cmp.Or(auditcheck.WithGroups(w.audit, w.last), w.last.Audit), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
 		Conditions: []Condition{}, Groups: []Group{}, Missing: []Missing{}, NotRead: []NotChecked{},
 	}}
-	for i := range r.view.Topics {
-		r.topics[r.view.Topics[i].Name] = &r.view.Topics[i]
-	}
-	return r
 }
 
 // Report returns the report on the last view. It panics before the first See.
@@ -263,11 +257,11 @@ func (r *reporter) count() {
 
 // partition returns a partition of the view, or nil.
 func (r *reporter) partition(topic string, number int32) *lag.PartitionView {
-	t := r.topics[topic]
+	t := r.view.Topic(topic)
 	if t == nil {
 		return nil
 	}
-	return history.Partition(t, number)
+	return t.Partition(number)
 }
 
 // alertOn returns the alert of a kind on a subject, or nil if there is none or it has ended.

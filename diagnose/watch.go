@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
@@ -90,10 +89,7 @@ func (w *Watch) See(result judge.Result) {
 		w.failingSince = view.Ended
 	}
 	if view.Cluster.IsKnown() {
-		maps.DeleteFunc(w.unreadable, func(name string, _ bool) bool {
-			_, exists := slices.BinarySearchFunc(view.Topics, name, func(t lag.TopicView, name string) int { return strings.Compare(t.Name, name) })
-			return !exists
-		})
+		maps.DeleteFunc(w.unreadable, func(name string, _ bool) bool { return view.Topic(name) == nil })
 	}
 	if len(w.unreadable) > 0 {
 		w.forgetDenials(view)

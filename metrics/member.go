@@ -1,10 +1,10 @@
 package metrics
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -56,9 +56,8 @@ type memberTotal struct {
 // add includes an assigned partition. As in a topic's total, one without a committed offset has no lag.
 func (m *memberTotal) add(partition int32, committed []lag.GroupPartitionView) {
 	m.assigned++
-	at, found := slices.BinarySearchFunc(committed, partition, func(row lag.GroupPartitionView, n int32) int { return cmp.Compare(row.Partition, n) })
-	if found {
-		m.rows = append(m.rows, &committed[at])
+	if row := history.Row(committed, partition); row != nil {
+		m.rows = append(m.rows, row)
 	}
 }
 

@@ -17,15 +17,10 @@ type rollup struct {
 	// These are set only for a scope.
 	wholeTopics map[string]bool
 	wholeGroups map[groupTopic]bool
-	assigned    map[topicPartition]bool // to the scope's own members
+	assigned    map[lag.TopicPartition]bool // to the scope's own members
 }
 
 type groupTopic struct{ group, topic string }
-
-type topicPartition struct {
-	topic     string
-	partition int32
-}
 
 func rollupOf(view *lag.View, options *Options) rollup {
 	r := rollup{compact: options.Granularity == Compact, scoped: options.Scoped}
@@ -34,20 +29,15 @@ func rollupOf(view *lag.View, options *Options) rollup {
 	}
 	r.wholeTopics = make(map[string]bool)
 	r.wholeGroups = make(map[groupTopic]bool)
-	r.assigned = make(map[topicPartition]bool)
-	watched := make(map[string]int)
-	for _, t := range view.Topics {
-		watched[t.Name] = len(t.Partitions)
-	}
-	watches, _ := view.Scope.Get()
-	for _, w := range watches {
+	r.assigned = make(map[lag.TopicPartition]bool)
+	for _, w := range view.Scope.OrZero() {
 		if w.Reason == lag.WatchMember {
 			for _, n := range w.Partitions {
-				r.assigned[topicPartition{w.Topic, n}] = true
+				r.assigned[lag.TopicPartition{Topic: w.Topic, Partition: n}] = true
 			}
 			continue
 		}
-		if w.Of > 0 && watched[w.Topic] == w.Of {
+		if t := view.Topic(w.Topic); t != nil && w.Of > 0 && len(t.Partitions) == w.Of {
 			r.wholeTopics[w.Topic] = true
 		}
 		if w.WholeGroup != "" {
@@ -74,7 +64,7 @@ func (r *rollup) seesWholeGroup(group, topic string) bool {
 
 // replacesPartition reports whether a partition has series only while it is in trouble.
 func (r *rollup) replacesPartition(topic string, partition int32) bool {
-	return r.compact && r.hasTopicTotals(topic) && !r.assigned[topicPartition{topic, partition}]
+	return r.compact && r.hasTopicTotals(topic) && !r.assigned[lag.TopicPartition{Topic: topic, Partition: partition}]
 }
 
 // replacesGroup reports the same for a group's partitions of a topic.

@@ -1,8 +1,6 @@
 package setup
 
 import (
-	"slices"
-
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/grant"
@@ -99,5 +97,6 @@ func (f *Facts) WatchedTopics() (names []string) {
 
 // Watches reports whether the view has a partition of a topic.
 func (f *Facts) Watches(topic string) bool {
-	return slices.ContainsFunc(f.View.Topics, func(t lag.TopicView) bool { return t.Name == topic && len(t.Partitions) > 0 })
+	t := f.View.Topic(topic)
+	return t != nil && len(t.Partitions) > 0
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/judge/handover"
-	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
@@ -24,7 +23,7 @@ func (w *writer) producerOf(stop *condition.Condition) string {
 	if stop.Kind.Alert != condition.Stopped.Alert {
 		return ""
 	}
-	for _, stall := range w.relatedTo(history.Group(w.view, stop.Group)) {
+	for _, stall := range w.relatedTo(w.view.Group(stop.Group)) {
 		cause := stall.Cause
 		if cause.Verdict.NeedsRepair() || cause.Application == identity.Unnamed {
 			continue

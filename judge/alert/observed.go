@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
-	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -71,7 +70,7 @@ func observesPartition(view *lag.View, a *Alert) bool {
 }
 
 func observesGroup(view *lag.View, a *Alert) bool {
-	g := history.Group(view, a.Group)
+	g := view.Group(a.Group)
 	if g != nil && a.Kind.Level == condition.GroupPartition {
 		return g.OffsetsRead()
 	}
@@ -91,7 +90,7 @@ func observesGroup(view *lag.View, a *Alert) bool {
 // groupWorks reports whether a view shows that an alert's group reads each partition that the alert concerned,
 // or has read all that it can.
 func groupWorks(view *lag.View, a *Alert) (works bool) {
-	t := groupTopicOf(history.Group(view, a.Group), a.Topic)
+	t := groupTopicOf(view.Group(a.Group), a.Topic)
 	if t == nil {
 		return false
 	}
@@ -115,11 +114,11 @@ func (a *Alert) concerns(row *lag.GroupPartitionView) bool {
 // partitionOf returns the partition of a subject, or nil.
 func partitionOf(view *lag.View, s condition.Subject) *lag.PartitionView {
 	number, err := strconv.ParseInt(s.Partition, 10, 32)
-	t := history.Topic(view, s.Topic)
+	t := view.Topic(s.Topic)
 	if err != nil || t == nil {
 		return nil
 	}
-	return history.Partition(t, int32(number))
+	return t.Partition(int32(number))
 }
 
 // groupTopicOf returns a topic of a group, or nil. The group may be nil.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
-	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -63,11 +62,11 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	case condition.MayBeStopped:
 		w.writeDoubt(&t, c)
 	case condition.PendingCommit:
-		t.relate(w.holderOfOffsets(history.Group(w.view, c.Group), c))
+		t.relate(w.holderOfOffsets(w.view.Group(c.Group), c))
 	case condition.Lost:
 		w.writeLoss(&t, c)
 	case condition.Ahead, condition.Skipped, condition.OffsetsMoved: // a reset of their offsets needs a restart
-		w.warnOfRestart(&t, history.Group(w.view, c.Group))
+		w.warnOfRestart(&t, w.view.Group(c.Group))
 	case condition.RetentionNear, condition.RetentionImminent:
 		w.writeRetention(&t, c)
 	}

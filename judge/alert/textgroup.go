@@ -10,7 +10,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
-	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -115,7 +114,7 @@ const retentionMatters = 12 * time.Hour
 const ifRetired = "If it is retired, the runbook shows how to end this alert."
 
 func (w *writer) writeStop(t *Text, c *condition.Condition) {
-	g := history.Group(w.view, c.Group)
+	g := w.view.Group(c.Group)
 	if g == nil || len(c.Rows) == 0 {
 		return
 	}
@@ -202,7 +201,7 @@ func writeLockout(t *Text, c *condition.Condition) (wrong string) {
 
 // writeLoss gives the page on a committed offset below the log start its steps.
 func (w *writer) writeLoss(t *Text, c *condition.Condition) {
-	g := history.Group(w.view, c.Group)
+	g := w.view.Group(c.Group)
 	t.Step = StepAfterLoss(g, c)
 	w.warnOfRestart(t, g)
 }
@@ -227,7 +226,7 @@ func (w *writer) writeDoubt(t *Text, c *condition.Condition) {
 		t.Title = title(c.Subject, writeLockout(t, c))
 		return
 	}
-	if topic := groupTopicOf(history.Group(w.view, c.Group), c.Topic); topic != nil && topic.Left {
+	if topic := groupTopicOf(w.view.Group(c.Group), c.Topic); topic != nil && topic.Left {
 		t.Title = title(c.Subject, "has unread records, and no member is assigned the topic")
 		t.Step = "Check whether the application should still read this topic. If so, look in its log for a listener that has stopped. " +
 			"If not, the runbook shows how to end this alert."
@@ -322,6 +321,6 @@ func (w *writer) writeRetention(t *Text, c *condition.Condition) {
 	t.Step = "Increase " + string(d.Limit) + " of the topic, then find out why the group is behind."
 	if d.Limit == forecast.OffsetExpiry {
 		t.Step = "Start a consumer of the group, or note its committed offsets, which the report lists."
-		w.warnOfRestart(t, history.Group(w.view, c.Group))
+		w.warnOfRestart(t, w.view.Group(c.Group))
 	}
 }

@@ -35,23 +35,18 @@ type Watch struct {
 	began time.Time
 
 	groups     []*group
-	partitions map[topicPartition]*ends
+	partitions map[lag.TopicPartition]*ends
 	// topicIDs has the first ID of each topic. A re-created topic has another, and has lost its records.
 	topicIDs map[string]lag.TopicID
 	// unfetchable holds the topics without the Read ACL. Few sweeps repeat a denied Fetch.
 	unfetchable map[string]bool
 }
 
-type topicPartition struct {
-	topic  string
-	number int32
-}
-
 // NewWatch returns a watch that has seen no view. began is the start of the wait.
 func NewWatch(goal Goal, began time.Time) *Watch {
 	w := &Watch{
 		goal: goal, began: began,
-		partitions: make(map[topicPartition]*ends), topicIDs: make(map[string]lag.TopicID), unfetchable: make(map[string]bool),
+		partitions: make(map[lag.TopicPartition]*ends), topicIDs: make(map[string]lag.TopicID), unfetchable: make(map[string]bool),
 	}
 	for _, name := range distinct(goal.Groups) {
 		w.groups = append(w.groups, newGroup(name))
@@ -90,7 +85,7 @@ func (w *Watch) Next(view *lag.View) *Report {
 // observe records the ends of a view's partitions, and its denials.
 func (w *Watch) observe(view *lag.View) {
 	for _, e := range view.Elections {
-		w.checkTruncation(topicPartition{e.Topic, e.Partition}, e.Kept)
+		w.checkTruncation(lag.TopicPartition{Topic: e.Topic, Partition: e.Partition}, e.Kept)
 	}
 	for i := range view.Topics {
 		topic := &view.Topics[i]
@@ -100,7 +95,7 @@ func (w *Watch) observe(view *lag.View) {
 			if !wasRead(p) {
 				continue
 			}
-			key := topicPartition{topic.Name, p.Number}
+			key := lag.TopicPartition{Topic: topic.Name, Partition: p.Number}
 			w.checkTruncation(key, logEnd(p))
 			if w.partitions[key] == nil {
 				w.partitions[key] = newEnds(p)
@@ -119,7 +114,7 @@ func (w *Watch) observe(view *lag.View) {
 //
 // A clean election removes only records above the HWM. No consumer could read those, and a producer with
 // acks=all sends them again.
-func (w *Watch) checkTruncation(key topicPartition, kept lag.Offset) {
+func (w *Watch) checkTruncation(key lag.TopicPartition, kept lag.Offset) {
 	e := w.partitions[key]
 	if e == nil || kept >= e.latest().highWatermark {
 		return

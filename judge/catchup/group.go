@@ -19,17 +19,17 @@ type group struct {
 	// wasAssigned means that the group was seen with an assignment. No ACL hides a topic from that.
 	wasAssigned bool
 	// offsets has the last known committed offsets.
-	offsets map[topicPartition]lag.Offset
+	offsets map[lag.TopicPartition]lag.Offset
 	// ahead has the offsets that were above the HWM, and have not changed since. New records can pass such an
 	// offset, but the group has not read those below it.
-	ahead map[topicPartition]bool
+	ahead map[lag.TopicPartition]bool
 	// hasCommitted means that one of them was seen to change.
 	hasCommitted bool
 	pace         pace
 	// reached has the first offset that may hold an uncommitted record, as of the last view that showed it.
-	reached map[topicPartition]lag.Offset
+	reached map[lag.TopicPartition]lag.Offset
 	// truncated has the partitions that have lost readable offsets beyond that.
-	truncated map[topicPartition]bool
+	truncated map[lag.TopicPartition]bool
 	// arrival is nil until the group has caught up.
 	arrival *arrival
 }
@@ -45,8 +45,8 @@ type arrival struct {
 func newGroup(name string) *group {
 	return &group{
 		name: name, topics: make(map[string]bool),
-		offsets: make(map[topicPartition]lag.Offset), ahead: make(map[topicPartition]bool),
-		reached: make(map[topicPartition]lag.Offset), truncated: make(map[topicPartition]bool),
+		offsets: make(map[lag.TopicPartition]lag.Offset), ahead: make(map[lag.TopicPartition]bool),
+		reached: make(map[lag.TopicPartition]lag.Offset), truncated: make(map[lag.TopicPartition]bool),
 	}
 }
 
@@ -56,7 +56,7 @@ func (g *group) observe(v *lag.GroupView) (committed bool) {
 		g.topics[t.Topic] = true
 		for _, row := range t.Partitions {
 			if offset, known := row.Committed.Get(); known {
-				key := topicPartition{t.Topic, row.Partition}
+				key := lag.TopicPartition{Topic: t.Topic, Partition: row.Partition}
 				before, had := g.offsets[key]
 				committed = committed || had && offset != before
 				g.offsets[key] = offset
@@ -89,7 +89,7 @@ func (g *group) selected(named []string) (topics []string, narrowed bool) {
 
 // judgeGroup returns a group's result in one view.
 func (w *Watch) judgeGroup(g *group, view *lag.View) Group {
-	v := history.Group(view, g.name)
+	v := view.Group(g.name)
 	read := v != nil && (v.OffsetsRead() || len(v.Shares) > 0)
 	committed := read && g.observe(v)
 	topics, narrowed := g.selected(w.goal.Topics)
@@ -154,13 +154,13 @@ func (w *Watch) judgeMembers(v *lag.GroupView) []finding {
 // judgeRemoved returns the findings on a group that Kafka no longer has. It has stopped where it was last seen.
 func (g *group) judgeRemoved(view *lag.View, topics []string) (found []finding) {
 	for _, name := range topics {
-		log := history.Topic(view, name)
+		log := view.Topic(name)
 		if log == nil {
 			continue
 		}
 		for i := range log.Partitions {
 			p := &log.Partitions[i]
-			reached, seen := g.reached[topicPartition{name, p.Number}]
+			reached, seen := g.reached[lag.TopicPartition{Topic: name, Partition: p.Number}]
 			if unread := lag.Count(p.LastStable.OrZero() - reached); seen && unread > 0 {
 				found = append(found, finding{cause: abandoned, topic: name, partition: p, row: &lag.GroupPartitionView{}, behind: unread})
 			}
@@ -191,7 +191,7 @@ func mayHideTopics(view *lag.View, g *lag.GroupView) bool {
 
 // judgeTopic returns a finding for each partition on which a group has not caught up.
 func (w *Watch) judgeTopic(g *group, v *lag.GroupView, view *lag.View, name string) (found []finding) {
-	log := history.Topic(view, name)
+	log := view.Topic(name)
 	if log == nil || log.Unreadable {
 		return []finding{{cause: topicMissing, topic: name}}
 	}
@@ -204,17 +204,13 @@ func (w *Watch) judgeTopic(g *group, v *lag.GroupView, view *lag.View, name stri
 			r.topic = t
 		}
 	}
-	rows := make(map[int32]*lag.GroupPartitionView)
-	for row := range r.topic.AllPartitions {
-		rows[row.Partition] = row
-	}
 	for i := range log.Partitions {
 		p := &log.Partitions[i]
-		row := cmp.Or(rows[p.Number], &lag.GroupPartitionView{})
+		row := cmp.Or(history.Row(r.topic.Uncommitted, p.Number), history.Row(r.topic.Partitions, p.Number), &lag.GroupPartitionView{})
 		if v.ReadsPartially && !r.hasOffset(p.Number) {
 			continue
 		}
-		f := r.judge(p, row, w.partitions[topicPartition{name, p.Number}])
+		f := r.judge(p, row, w.partitions[lag.TopicPartition{Topic: name, Partition: p.Number}])
 		if f.cause != none {
 			found = append(found, f)
 		}

@@ -1,8 +1,6 @@
 package catchup
 
 import (
-	"slices"
-
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -84,7 +82,7 @@ func (r reader) judge(p *lag.PartitionView, row *lag.GroupPartitionView, e *ends
 	readUncommitted := r.readsUncommitted()
 	readable := point{lastStable: p.LastStable.OrZero(), highWatermark: p.HighWatermark.OrZero()}.readable(readUncommitted)
 	required, next := r.required(e), r.next(p, row, readable)
-	key := topicPartition{f.topic, p.Number}
+	key := lag.TopicPartition{Topic: f.topic, Partition: p.Number}
 	reachedBefore := r.tracked.reached[key]
 	r.tracked.reached[key] = next
 	f.required, f.behind = lag.KnownInt(required), lag.Count(max(0, readable-next))
@@ -140,8 +138,7 @@ func (r reader) readsUncommitted() bool { return r.group.ReadUncommitted || r.to
 
 // hasOffset reports whether the group has a committed offset on a partition, even if that could not be read.
 func (r reader) hasOffset(partition int32) bool {
-	_, found := slices.BinarySearchFunc(r.topic.Partitions, partition, func(row lag.GroupPartitionView, n int32) int { return int(row.Partition - n) })
-	return found
+	return history.Row(r.topic.Partitions, partition) != nil
 }
 
 // next returns the first offset that may hold a record which the group has not committed.

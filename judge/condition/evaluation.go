@@ -120,9 +120,6 @@ func (s *evaluation) partitionsBelowHWM() iter.Seq2[Subject, *lag.PartitionView]
 	}
 }
 
-// topic returns a topic of the view, or nil.
-func (s *evaluation) topic(name string) *lag.TopicView { return history.Topic(s.View, name) }
-
 // groupTopics yields the topics of every group.
 func (s *evaluation) groupTopics() iter.Seq2[*lag.GroupView, *lag.GroupTopicView] {
 	return func(yield func(*lag.GroupView, *lag.GroupTopicView) bool) {

@@ -40,7 +40,7 @@ type pendingLimit struct{ declared, learned time.Duration }
 // pendingLimitOf returns a group's limit, and the number of its partition of __consumer_offsets.
 func (s *evaluation) pendingLimitOf(g *lag.GroupView) (limit pendingLimit, partition int32) {
 	log := &lag.PartitionView{}
-	if offsets := s.topic(outage.OffsetsTopic); offsets != nil && len(offsets.Partitions) > 0 {
+	if offsets := s.Topic(outage.OffsetsTopic); offsets != nil && len(offsets.Partitions) > 0 {
 		log = &offsets.Partitions[lag.CoordinatorPartition(g.Name, len(offsets.Partitions))]
 	}
 	add := func(usual lag.OptionalInt[time.Duration], declared bool) {

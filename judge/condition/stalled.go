@@ -45,7 +45,7 @@ type stall struct {
 func (m *stallTracker) find(s *evaluation) {
 	maps.DeleteFunc(m.partitions, func(at Subject, st *stall) bool {
 		idle := s.Ended.Sub(st.seen)
-		topicGone := idle > memory && s.topic(at.Topic) == nil
+		topicGone := idle > memory && s.Topic(at.Topic) == nil
 		return idle > cadence.Remembered || topicGone
 	})
 	for i := range s.Topics {
@@ -233,7 +233,7 @@ func ofVerdict(verdict lag.Verdict) func() func(*evaluation) {
 				continue
 			}
 			c := s.add(Condition{
-				Subject: subject, Episode: offset(p.LastStable.OrZero()), TopicID: s.topic(subject.Topic).ID,
+				Subject: subject, Episode: offset(p.LastStable.OrZero()), TopicID: s.Topic(subject.Topic).ID,
 				Cause: causeOf(p.Blocker, p.Application), Detail: describe(p.Blocker),
 			})
 			// A checkpoint's marker takes a moment, but not longer. Until then the stall decides.

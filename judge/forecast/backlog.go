@@ -1,15 +1,12 @@
 package forecast
 
-import (
-	"github.com/lso-exporter/lso-exporter/judge/history"
-	"github.com/lso-exporter/lso-exporter/lag"
-)
+import "github.com/lso-exporter/lso-exporter/lag"
 
 // Backlog returns the work that more replicas of a group could do on a topic. It is unknown
 // if any partition is, because an autoscaler would take a partial sum for less work.
 // A sidecar has none, because it vanishes with the pods that it would scale.
 func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown lag.OptionalInt[lag.Count]) {
-	topic := history.Topic(view, t.Topic)
+	topic := view.Topic(t.Topic)
 	if topic == nil || topic.Unreadable || view.Coverage.Scoped {
 		return unknown
 	}
@@ -20,7 +17,7 @@ func Backlog(view *lag.View, g *lag.GroupView, t *lag.GroupTopicView) (unknown l
 	rows, readUncommitted := t.Partitions, g.ReadUncommitted || t.ReadUncommitted
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
-		if !p.LogStart.IsKnown() || !p.LastStable.IsKnown() {
+		if !p.ReadableRangeKnown() {
 			return unknown
 		}
 		if len(rows) == 0 || rows[0].Partition != p.Number {

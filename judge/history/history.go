@@ -106,9 +106,6 @@ func Topic(view *lag.View, name string) *lag.TopicView {
 	return &view.Topics[i]
 }
 
-// Partition returns a partition of the subject's topic, or nil.
-func (s *Subject) Partition(number int32) *lag.PartitionView { return Partition(s.Log, number) }
-
 // Partition returns a partition of a topic, or nil.
 func Partition(topic *lag.TopicView, number int32) *lag.PartitionView {
 	all := topic.Partitions

@@ -30,8 +30,8 @@ func measured(row *lag.GroupPartitionView) bool {
 	return row != nil && row.State != lag.StateUnknown && row.HWMLag.IsKnown()
 }
 
-// rowOf returns the row of a partition, or nil.
-func rowOf(rows []lag.GroupPartitionView, partition int32) *lag.GroupPartitionView {
+// Row returns the row of a partition, or nil. The rows are sorted by partition.
+func Row(rows []lag.GroupPartitionView, partition int32) *lag.GroupPartitionView {
 	if i := int(partition); i < len(rows) && rows[i].Partition == partition {
 		return &rows[i]
 	}
@@ -44,7 +44,7 @@ func rowOf(rows []lag.GroupPartitionView, partition int32) *lag.GroupPartitionVi
 
 // offset returns a committed offset as it was last known before the present view.
 func (v *previousView) offset(partition int32) (last lastKnown, known bool) {
-	if row := rowOf(v.rows, partition); measured(row) {
+	if row := Row(v.rows, partition); measured(row) {
 		return lastKnown{row.Committed.OrZero(), row.Lost.OrZero(), v.ended, v.ended}, true
 	}
 	last, known = v.missing[partition]
@@ -60,7 +60,7 @@ func (v *previousView) rewound(row *lag.GroupPartitionView) bool {
 // replace makes the rows of the present view the previous rows, and copies the offsets that they lack.
 func (v *previousView) replace(rows []lag.GroupPartitionView, now time.Time) {
 	for i := range v.rows {
-		if row := &v.rows[i]; measured(row) && !measured(rowOf(rows, row.Partition)) {
+		if row := &v.rows[i]; measured(row) && !measured(Row(rows, row.Partition)) {
 			if v.missing == nil {
 				v.missing = make(map[int32]lastKnown)
 			}
@@ -68,7 +68,7 @@ func (v *previousView) replace(rows []lag.GroupPartitionView, now time.Time) {
 		}
 	}
 	for partition, last := range v.missing {
-		if row := rowOf(rows, partition); measured(row) {
+		if row := Row(rows, partition); measured(row) {
 			delete(v.missing, partition)
 		} else if row != nil {
 			last.listed = now

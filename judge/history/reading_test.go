@@ -153,7 +153,7 @@ func TestPartitionsByMemberAndNumber(t *testing.T) {
 		t.Errorf("%+v", m)
 	}
 	for number, exists := range []bool{false, true, false, false, true} {
-		if p := s.Partition(int32(number)); exists != (p != nil) || (exists && p.Number != int32(number)) {
+		if p := s.Log.Partition(int32(number)); exists != (p != nil) || (exists && p.Number != int32(number)) {
 			t.Errorf("partition %d: %+v", number, p)
 		}
 	}

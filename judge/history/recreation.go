@@ -47,7 +47,7 @@ func (s *Store) recordRecreations(view *lag.View) {
 			r.since = time.Time{}
 			continue // the view has the group on the topic, so it is judged like any other
 		}
-		log := Topic(view, key.Topic)
+		log := view.Topic(key.Topic)
 		exists := log != nil && log.ID != (lag.TopicID{})
 		onlyOffsetsGone := exists && log.ID == r.topic && (subject == nil || len(subject.previous.missing) == 0)
 		if onlyOffsetsGone || view.Ended.Sub(r.seen) > readerRetention {
@@ -55,7 +55,7 @@ func (s *Store) recordRecreations(view *lag.View) {
 			continue
 		}
 		if exists && log.ID != r.topic {
-			r.observe(view, Group(view, key.Group), log)
+			r.observe(view, view.Group(key.Group), log)
 		} else if showsAllGroups(view) {
 			r.since = time.Time{}
 		}

@@ -56,14 +56,12 @@ func (s *Store) recordRemovals(view *lag.View) {
 				continue
 			}
 			gone = append(gone, Offset{partition, last.committed})
-			if last.listed.After(listed) {
-				listed = last.listed
-			}
+			listed = lag.Later(listed, last.listed)
 		}
 		if len(gone) == 0 || !subject.running {
 			continue
 		}
-		if log := Topic(view, subject.Topic); log != nil && log.ID == subject.id {
+		if log := view.Topic(subject.Topic); log != nil && log.ID == subject.id {
 			slices.SortFunc(gone, func(a, b Offset) int { return cmp.Compare(a.Partition, b.Partition) })
 			removal := Removal{Key: subject.Key, At: view.Ended, Found: view.Ended, Offsets: gone}
 			if usual := listed.Add(oneSweep + view.Period); s.denied && usual.Before(view.Ended) {
@@ -79,7 +77,7 @@ func (s *Store) recordRemovals(view *lag.View) {
 
 // absent reports whether a view would have shown the subject's committed offsets if they existed.
 func (s *Subject) absent(view *lag.View) bool {
-	g := Group(view, s.Group)
+	g := view.Group(s.Group)
 	offsetsRead := g != nil && g.Uncommitted.IsKnown()
 	return offsetsRead || showsAllGroups(view)
 }
@@ -89,15 +87,6 @@ func (s *Subject) leftScope(view *lag.View, partition int32) bool {
 	return view.Coverage.Scoped && !slices.ContainsFunc(view.Scope.OrZero(), func(w lag.Watch) bool {
 		return w.VacatedBy == s.Group && w.Topic == s.Topic && slices.Contains(w.Partitions, partition)
 	})
-}
-
-// Group returns a group of a view, or nil.
-func Group(view *lag.View, name string) *lag.GroupView {
-	i, found := slices.BinarySearchFunc(view.Groups, name, func(g lag.GroupView, name string) int { return strings.Compare(g.Name, name) })
-	if !found {
-		return nil
-	}
-	return &view.Groups[i]
 }
 
 // showsAllGroups reports whether a view is complete, apart from missing APIs and denials that hide no group.

@@ -88,7 +88,7 @@ func (s *Subject) recordSkips(view *lag.View) (skips []Skip) {
 	ordinary := cadence.LateAfter(BehindAfter, s.Cycle())
 	s.followMembers(view)
 	for i := range rows {
-		row, log := &rows[i], s.Partition(rows[i].Partition)
+		row, log := &rows[i], s.Log.Partition(rows[i].Partition)
 		if log == nil || !measured(row) {
 			continue
 		}

@@ -1,7 +1,6 @@
 package objective
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -79,14 +78,14 @@ func ofLeftTopic(t *lag.GroupTopicView) Result {
 //
 // Aborted records can count as Behind in the sweep that sees a commit, and for longer without the Read ACL.
 func (d decision) ofTopic(t *lag.GroupTopicView) Result {
-	log := history.Topic(d.view, t.Topic)
+	log := d.view.Topic(t.Topic)
 	if log == nil {
 		return Unknown
 	}
 	result := d.ofUncommitted(t, log)
 	var own, released, doubtful backlog // by who is responsible: the consumer, a producer, or perhaps neither
 	for i := range t.Partitions {
-		row, p := &t.Partitions[i], history.Partition(log, t.Partitions[i].Partition)
+		row, p := &t.Partitions[i], log.Partition(t.Partitions[i].Partition)
 		if p == nil {
 			result = max(result, Unknown)
 			continue
@@ -200,9 +199,9 @@ func (d decision) ofUncommitted(t *lag.GroupTopicView, log *lag.TopicView) (resu
 	}
 	for i := range log.Partitions { // a partition has no row until a record is readable there
 		p := &log.Partitions[i]
-		mayBeOfOtherPod := d.view.Coverage.Scoped && !hasRow(t.Uncommitted, p.Number)
+		mayBeOfOtherPod := d.view.Coverage.Scoped && history.Row(t.Uncommitted, p.Number) == nil
 		switch {
-		case mayBeOfOtherPod, hasRow(t.Partitions, p.Number):
+		case mayBeOfOtherPod, history.Row(t.Partitions, p.Number) != nil:
 		case !p.LastStable.IsKnown(), p.LastStable != p.LogStart:
 			return Unknown
 		default:
@@ -210,12 +209,6 @@ func (d decision) ofUncommitted(t *lag.GroupTopicView, log *lag.TopicView) (resu
 		}
 	}
 	return result
-}
-
-func hasRow(rows []lag.GroupPartitionView, partition int32) bool {
-	_, found := slices.BinarySearchFunc(rows, partition,
-		func(row lag.GroupPartitionView, partition int32) int { return cmp.Compare(row.Partition, partition) })
-	return found
 }
 
 // A backlog adds up the unread records of partitions. An unknown part adds nothing.

@@ -14,12 +14,7 @@ import (
 // Suppose that a transaction ends at 10:00, and the next one at 10:01. Until a Fetch has seen the first marker,
 // the new records have its age. That lasts only until the group's next commit, and so raises no alert, but
 // it would add up over a month.
-type leftovers map[topicPartition]leftover
-
-type topicPartition struct {
-	topic     string
-	partition int32
-}
+type leftovers map[lag.TopicPartition]leftover
 
 type leftover struct {
 	committed lag.OptionalInt[lag.Offset]
@@ -29,7 +24,7 @@ type leftover struct {
 
 // expire forgets the leftovers that were last seen before a time.
 func (l leftovers) expire(before time.Time) {
-	maps.DeleteFunc(l, func(_ topicPartition, left leftover) bool { return left.seen.Before(before) })
+	maps.DeleteFunc(l, func(_ lag.TopicPartition, left leftover) bool { return left.seen.Before(before) })
 }
 
 // withoutLeftover returns a partition's unread records with the age of those that follow a leftover, and
@@ -38,7 +33,7 @@ func (d decision) withoutLeftover(t *lag.GroupTopicView, row *lag.GroupPartition
 	if !row.HasUnread || d.objective.Age == 0 {
 		return unread, false
 	}
-	key, now := topicPartition{t.Topic, row.Partition}, d.view.Ended
+	key, now := lag.TopicPartition{Topic: t.Topic, Partition: row.Partition}, d.view.Ended
 	if unread.Offsets == lag.KnownInt[lag.Count](0) {
 		mayBeLate = mayBeOlder(row, d.objective.Age)
 		if !p.Below { // otherwise the next records exist already

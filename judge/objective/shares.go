@@ -14,7 +14,7 @@ import (
 // small, so the group's position is close to the end of the log, and the record there is young. Only the start
 // offset shows that an old record may be left. Kafka's start offset trails the last acknowledgement, so it
 // cannot prove that the group is behind.
-type shares map[topicPartition]share
+type shares map[lag.TopicPartition]share
 
 type share struct {
 	// complete is the last time whose readable records are all known to be acknowledged, or zero.
@@ -35,7 +35,7 @@ const endsPerAge = 16
 
 // expire forgets the partitions that were last seen before a time.
 func (s shares) expire(before time.Time) {
-	maps.DeleteFunc(s, func(_ topicPartition, old share) bool { return old.seen.Before(before) })
+	maps.DeleteFunc(s, func(_ lag.TopicPartition, old share) bool { return old.seen.Before(before) })
 }
 
 // after returns the share after a view, in which every record below an offset is acknowledged. It keeps the
@@ -71,7 +71,7 @@ func (d decision) belowPosition(t *lag.GroupTopicView, row *lag.GroupPartitionVi
 	if !possible {
 		acknowledged = row.Committed.OrZero()
 	}
-	key := topicPartition{t.Topic, p.Number}
+	key := lag.TopicPartition{Topic: t.Topic, Partition: p.Number}
 	d.shares[key] = d.shares[key].after(now, acknowledged, d.objective.Age)
 	if !possible {
 		return backlog{}

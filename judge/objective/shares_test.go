@@ -38,7 +38,7 @@ func TestABusyShareGroupIsJudgedByItsStartOffset(t *testing.T) {
 			got = w.see(sharing(end-10*trails, end, 5, true), period)
 		}
 		expect(t, got, want)
-		if n := len(w.followed["group-0000"].shares[topicPartition{"orders", 0}].ends); n > endsPerAge+1 {
+		if n := len(w.followed["group-0000"].shares[lag.TopicPartition{Topic: "orders", Partition: 0}].ends); n > endsPerAge+1 {
 			t.Errorf("%d ends", n)
 		}
 	}

@@ -59,9 +59,7 @@ func ReadLogs(ctx context.Context, cluster *logread.Cluster, first, view *lag.Vi
 			if !slices.Contains(l.topics[id], tp.Topic) {
 				l.topics[id] = append(l.topics[id], tp.Topic)
 			}
-			if at := time.UnixMilli(p.LastTimestamp); at.After(l.written[tp.Topic]) {
-				l.written[tp.Topic] = at
-			}
+			l.written[tp.Topic] = lag.Later(l.written[tp.Topic], time.UnixMilli(p.LastTimestamp))
 		}
 	}
 	before := ends(first)

@@ -94,11 +94,9 @@ func Roots(result judge.Result) (roots []Root) {
 
 // blockerAge returns the age of a partition's blocker, which can exceed the observed stall.
 func blockerAge(view *lag.View, topic string, partition int32) time.Duration {
-	for _, t := range view.Topics {
-		for i := 0; t.Name == topic && i < len(t.Partitions); i++ {
-			if p := &t.Partitions[i]; p.Number == partition && p.Blocker != nil {
-				return p.Blocker.Age
-			}
+	if t := view.Topic(topic); t != nil {
+		if p := t.Partition(partition); p != nil && p.Blocker != nil {
+			return p.Blocker.Age
 		}
 	}
 	return 0

@@ -183,7 +183,7 @@ func (h *History) endAlerts(missing map[alert.Key]*dueAlert, result judge.Result
 		delete(missing, key)
 		d.End = result.View.Ended
 		if !d.occurred.IsZero() {
-			d.End = later(d.Start, d.occurred)
+			d.End = lag.Later(d.occurred, d.Start)
 		}
 		for _, e := range d.entries {
 			e.due--
@@ -213,11 +213,4 @@ func (h *History) endAlerts(missing map[alert.Key]*dueAlert, result judge.Result
 	for key := range missing {
 		end(key, AlertEnded)
 	}
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

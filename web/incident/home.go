@@ -3,7 +3,6 @@ package incident
 import (
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
-	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -89,7 +88,7 @@ func (s *homes) cause(a *alert.Alert) *Incident {
 	case a.Name == condition.Stopped.Alert && a.Application() != "": // the page stands for its producer's stall
 		return s.newest[trait{sort: stallOfApplication, name: a.Application()}]
 	case a.Kind == condition.PendingCommit:
-		if t := history.Topic(s.view, outage.OffsetsTopic); t != nil && len(t.Partitions) > 0 {
+		if t := s.view.Topic(outage.OffsetsTopic); t != nil && len(t.Partitions) > 0 {
 			return s.holderOf(Partition{t.Name, int32(lag.CoordinatorPartition(a.Group, len(t.Partitions)))})
 		}
 	case a.Kind == condition.TimedOut:
