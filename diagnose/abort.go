@@ -3,6 +3,7 @@ package diagnose
 import (
 	"fmt"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -136,14 +137,14 @@ func (r *reporter) changingTool(script string) string {
 
 // toolWith omits the file of client properties if the listener needs none.
 func (r *reporter) toolWith(script, file string) string {
-	command := script + " --bootstrap-server " + shell(r.Bootstrap)
+	command := script + " --bootstrap-server " + quote.Shell(r.Bootstrap)
 	if r.CommandConfig == "" {
 		return command
 	}
-	return command + " " + option("--command-config", file)
+	return command + " " + quote.Option("--command-config", file)
 }
 
 // flags select the partition in a command line.
 func (p *HeldPartition) flags() string {
-	return fmt.Sprintf("%s --partition %d", option("--topic", p.Topic), p.Partition)
+	return fmt.Sprintf("%s --partition %d", quote.Option("--topic", p.Topic), p.Partition)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
@@ -128,13 +129,13 @@ func (r *reporter) resetOf(group, topic string, partitions ...int32) string {
 		numbers[i] = fmt.Sprint(n)
 	}
 	kind := r.typeOf(group)
-	return fmt.Sprintf("%s --reset-offsets %s %s", r.changingTool(scriptFor(kind)), option("--group", group), topicOption(kind, topic+":"+strings.Join(numbers, ",")))
+	return fmt.Sprintf("%s --reset-offsets %s %s", r.changingTool(scriptFor(kind)), quote.Option("--group", group), topicOption(kind, topic+":"+strings.Join(numbers, ",")))
 }
 
 // describeOffsets returns the command that prints a group's committed offsets.
 func (r *reporter) describeOffsets(group string) string {
 	kind := r.typeOf(group)
-	command := r.tool(scriptFor(kind)) + " --describe " + option("--group", group)
+	command := r.tool(scriptFor(kind)) + " --describe " + quote.Option("--group", group)
 	if kind == lag.StreamsGroup {
 		command += " --offsets --verbose" // otherwise the tool prints only the lag
 	}
@@ -172,7 +173,7 @@ func (r *reporter) adviseOnDeadline(out *Condition, c *condition.Condition) {
 		}
 	}
 	out.NextStep += " Check the free disk space first: this command at least doubles what the topic keeps." + r.whoseFile()
-	out.Commands = []string{fmt.Sprintf("%s --alter --entity-type topics %s --add-config %s", r.changingTool("kafka-configs.sh"), option("--entity-name", c.Topic), values)}
+	out.Commands = []string{fmt.Sprintf("%s --alter --entity-type topics %s --add-config %s", r.changingTool("kafka-configs.sh"), quote.Option("--entity-name", c.Topic), values)}
 }
 
 // extension returns the properties that double a topic's retention.
@@ -207,7 +208,7 @@ func (r *reporter) deferToKafka() {
 		g := &r.report.Groups[i]
 		service := outages.Clock(outage.Group(g.Group)).Service()
 		if service == outage.Unserved && g.Kind == KindUndetermined && !g.mayBeOutOfRange() {
-			g.Headline = fmt.Sprintf("group %s on %s has not committed, and may be waiting for Kafka", name(g.Group), g.names())
+			g.Headline = fmt.Sprintf("group %s on %s has not committed, and may be waiting for Kafka", quote.Name(g.Group), g.names())
 			g.Meaning = []string{"This time does not count toward its alerts."}
 			g.unserved = outages.Fault != nil && slices.Contains(outages.Fault.Groups, g.Group)
 		}

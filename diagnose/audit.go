@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -197,7 +198,7 @@ func (r *reporter) findings() {
 		f := Finding{Check: c.Name, Result: c.Result, Value: c.Value, Subjects: c.Subjects, Unchecked: c.Unchecked, Gap: c.Gap}
 		switch c.Result {
 		case lag.Weak:
-			f.Headline, f.Consequence, f.Remedy = printable(texts.weak(&f)), texts.consequence, texts.remedy
+			f.Headline, f.Consequence, f.Remedy = quote.Printable(texts.weak(&f)), texts.consequence, texts.remedy
 			if compaction, known := a.StateCompaction.Get(); known && c.Name == lag.ProofRetention {
 				f.Consequence = proofLifetime(compaction) + " " + f.Consequence
 			}

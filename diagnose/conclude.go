@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -21,7 +22,7 @@ func (r *reporter) conclude() {
 		out.Summary = r.heldSummary()
 	case r.firstDue() != nil && r.view.Failure == "":
 		out.Status = HeldBack
-		out.Summary = printable(r.firstDue().Title)
+		out.Summary = quote.Printable(r.firstDue().Title)
 	case doubt != "":
 		out.Status = Unknown
 		out.Summary = unknownPrefix + doubt
@@ -199,7 +200,7 @@ func (r *reporter) unconfirmedAlerts() string {
 }
 
 func nameWithSubject(a *alert.Alert) string {
-	return a.Name + " for " + name(cmp.Or(a.Group, a.Topic, a.Application(), a.Broker))
+	return a.Name + " for " + quote.Name(cmp.Or(a.Group, a.Topic, a.Application(), a.Broker))
 }
 
 // unexplained returns the conditions that no entry describes, apart from the Kafka fault.

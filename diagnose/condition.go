@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/lso-exporter/lso-exporter/internal/manual"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -54,7 +55,7 @@ func newCondition(c *condition.Condition, explained bool) Condition {
 	if c.Detail != "" {
 		out.Meaning = append(out.Meaning, c.Detail)
 	}
-	subject := name(c.Topic)
+	subject := quote.Name(c.Topic)
 	if n, err := strconv.ParseInt(c.Partition, 10, 32); err == nil {
 		out.Partition, subject = new(int32(n)), subject+"-"+c.Partition
 	}
@@ -64,9 +65,9 @@ func newCondition(c *condition.Condition, explained bool) Condition {
 	case c.Kind.OfProof():
 		subject = "the exporter"
 	case c.Kind.Level == condition.Application:
-		subject = "application " + name(c.Application)
+		subject = "application " + quote.Name(c.Application)
 	case c.Kind.Level != condition.Partition:
-		subject = "group " + name(c.Group) + " on " + subject
+		subject = "group " + quote.Name(c.Group) + " on " + subject
 	}
 	when := "for at least " + text.Span(c.For) // it can have begun before the first sweep
 	if c.Kind.Event {

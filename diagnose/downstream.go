@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -48,22 +49,22 @@ func (d *Downstream) headline() string {
 	if !d.InputStopped {
 		what = "a part of its input is held back"
 	}
-	return fmt.Sprintf("group %s on %s: %s, downstream of the blocked group %s", name(d.Group), name(d.Topic), what, name(d.Via[0].Group))
+	return fmt.Sprintf("group %s on %s: %s, downstream of the blocked group %s", quote.Name(d.Group), quote.Name(d.Topic), what, quote.Name(d.Via[0].Group))
 }
 
 // cause names the transaction at the root.
 func (d *Downstream) cause() string {
 	transaction := "an unidentified transaction"
 	if d.Root.TransactionalID != "" {
-		transaction = "transaction " + name(d.Root.TransactionalID)
+		transaction = "transaction " + quote.Name(d.Root.TransactionalID)
 	}
-	return fmt.Sprintf("%s (%s) has blocked %s-%d for %s", transaction, d.Root.Verdict, name(d.Root.Topic), d.Root.Partition, text.Span(time.Duration(d.Root.Seconds*float64(time.Second))))
+	return fmt.Sprintf("%s (%s) has blocked %s-%d for %s", transaction, d.Root.Verdict, quote.Name(d.Root.Topic), d.Root.Partition, text.Span(time.Duration(d.Root.Seconds*float64(time.Second))))
 }
 
 func (d *Downstream) path() string {
-	steps := []string{name(d.Root.Topic)}
+	steps := []string{quote.Name(d.Root.Topic)}
 	for _, hop := range d.Via {
-		steps = append(steps, fmt.Sprintf("group %s (producer %d)", name(hop.Group), hop.ProducerID), name(hop.Topic))
+		steps = append(steps, fmt.Sprintf("group %s (producer %d)", quote.Name(hop.Group), hop.ProducerID), quote.Name(hop.Topic))
 	}
 	return strings.Join(steps, " -> ")
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/judge/denial"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -79,7 +80,7 @@ func (r *reporter) collectionErrors() {
 		}
 		r.omit(NotChecked{
 			Kind: "failure", Subject: "the cluster", Count: 1, Detail: r.view.FailureLine(),
-			Sentence: seen + printable(r.view.FailureLine()),
+			Sentence: seen + quote.Printable(r.view.FailureLine()),
 		})
 		return
 	}
@@ -102,7 +103,7 @@ func (r *reporter) collectionErrors() {
 			sentence = fmt.Sprintf("%s cannot report %s: the API is not supported", subject(m), gap.hides)
 		}
 		if m.Detail != "" {
-			sentence += " (" + printable(m.Detail) + ")"
+			sentence += " (" + quote.Printable(m.Detail) + ")"
 		}
 		if version := denial.TransactionAPIs[m.API]; known && version != "" {
 			sentence += "; it came with Kafka " + version
@@ -137,9 +138,9 @@ func (r *reporter) logBehind(m lag.Miss) {
 // subject names the resource of a collection error, quoted for a terminal.
 func subject(m lag.Miss) string {
 	if t := m.Resource.Type; t == lag.ResourceTopic || t == lag.ResourceGroup {
-		return string(t) + " " + name(m.Resource.Name)
+		return string(t) + " " + quote.Name(m.Resource.Name)
 	}
-	return printable(m.Subject)
+	return quote.Printable(m.Subject)
 }
 
 // notListed returns the error for a selected topic or group that Kafka did not list.
@@ -157,7 +158,7 @@ func (r *reporter) notListed(kind, object string, filtered bool) NotChecked {
 	if kind == "group" && len(r.view.Outages.MissingBrokers()) > 0 {
 		cause = "its coordinator is unavailable, " + cause
 	}
-	sentence := fmt.Sprintf("%s %s is not listed: %s, or this principal may not describe it", kind, name(object), cause)
+	sentence := fmt.Sprintf("%s %s is not listed: %s, or this principal may not describe it", kind, quote.Name(object), cause)
 	if kind == "group" {
 		sentence += "; a group exists only after a join or a commit, and Spark keeps its offsets elsewhere"
 	}
@@ -181,7 +182,7 @@ func (r *reporter) groupsWithoutCommits() {
 	for _, g := range r.selected.groups {
 		commits := g.Type != lag.ShareGroup // a share group never has committed offsets
 		if commits && len(g.Topics) == 0 && g.OffsetsRead() && !r.hasGroupError(g.Name) {
-			r.omit(noCommits.of("group "+g.Name, name(g.Name)))
+			r.omit(noCommits.of("group "+g.Name, quote.Name(g.Name)))
 		}
 	}
 }

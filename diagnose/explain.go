@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/manual"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -93,7 +94,7 @@ func (t *Transaction) owner() string {
 	if t.TransactionalID == "" {
 		return "the application that wrote the records"
 	}
-	return "the application that uses " + name(t.TransactionalID)
+	return "the application that uses " + quote.Name(t.TransactionalID)
 }
 
 // remedyIfTwoPhase adds a step that only a two-phase sink needs.
@@ -133,7 +134,7 @@ func (r *reporter) explainOngoing(t *transactionDraft) {
 	t.remedy("If the application is stuck or dead, restart it with the same transactional ID, which aborts the transaction.")
 	if t.TransactionalID != "" {
 		t.remedy("Abort the transaction only if the application will not be restored from its checkpoint. This discards its records in every partition and fences the producer.%s It needs the tools of Kafka 4.1 or later:", r.whoseFile())
-		t.Commands = append(t.Commands, fmt.Sprintf("%s forceTerminateTransaction %s", r.changingTool("kafka-transactions.sh"), option("--transactionalId", t.TransactionalID)))
+		t.Commands = append(t.Commands, fmt.Sprintf("%s forceTerminateTransaction %s", r.changingTool("kafka-transactions.sh"), quote.Option("--transactionalId", t.TransactionalID)))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
@@ -36,7 +37,7 @@ func lagOf(lag *lag.Count, noun string) string {
 
 // explainGroup fills in an entry's headline, explanation and advice.
 func (r *reporter) explainGroup(f *Group) {
-	who, where := "group "+name(f.Group), f.names()
+	who, where := "group "+quote.Name(f.Group), f.names()
 	if !f.Kind.healthy() {
 		r.explainOwnAborts(f)
 	}
@@ -152,9 +153,9 @@ func (r *reporter) offerEarliest(f *Group) {
 // topicOption names a topic, or a partition as TOPIC:NUMBER, to the tool for a type of group.
 func topicOption(kind lag.GroupType, topic string) string {
 	if kind == lag.StreamsGroup {
-		return option("--input-topic", topic)
+		return quote.Option("--input-topic", topic)
 	}
-	return option("--topic", topic)
+	return quote.Option("--topic", topic)
 }
 
 // scriptFor returns Kafka's tool for a type of group. Each tool rejects the other types.
@@ -277,7 +278,7 @@ func (r *reporter) explainUnassigned(f *Group, who, where string) {
 	if most := greatest(f.Partitions, (*GroupPartition).lost); most > 1 { // one may be a marker
 		f.meaning("Kafka has already deleted up to %s per partition that the group had not committed.", text.Count(most, "offset"))
 	}
-	f.remedy("Check whether the application should still read %s. If so, look in its log for a listener that has stopped. If not, see the runbook.", name(f.Topic))
+	f.remedy("Check whether the application should still read %s. If so, look in its log for a listener that has stopped. If not, see the runbook.", quote.Name(f.Topic))
 }
 
 // lateAfter returns how long an entry's records may wait for a commit.
@@ -339,9 +340,9 @@ func (r *reporter) explainOwners(f *Group) {
 		if p.Owner == nil {
 			continue
 		}
-		text := fmt.Sprintf("%s at %s", name(p.Owner.ClientID), name(p.Owner.Host))
+		text := fmt.Sprintf("%s at %s", quote.Name(p.Owner.ClientID), quote.Name(p.Owner.Host))
 		if p.Owner.InstanceID != "" { // Kafka keeps a static member's first address
-			text = fmt.Sprintf("%s (instance %s)", name(p.Owner.ClientID), name(p.Owner.InstanceID))
+			text = fmt.Sprintf("%s (instance %s)", quote.Name(p.Owner.ClientID), quote.Name(p.Owner.InstanceID))
 		}
 		if !slices.Contains(owners, text) {
 			owners = append(owners, text)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/denial"
@@ -79,7 +80,7 @@ func (r *reporter) explainAborted(f *Group) bool {
 	first := aborted.Partitions[0].Partition
 	f.meaning("A producer has aborted its records on %s, and no committed record was found after them. One abort is harmless. If this lag grows, the producer commits nothing.", aborted.names())
 	if holder := r.partition(f.Topic, first).HolderName(); holder != "" {
-		f.meaning("The last transaction that was seen open there belonged to %s.", name(holder))
+		f.meaning("The last transaction that was seen open there belonged to %s.", quote.Name(holder))
 	}
 	const findError = "If the lag grows, look for an error that repeats in the producer's log. A standalone exporter with collectors.txnlog names that producer, and pages for it."
 	f.Runbook = runbookOf(condition.Aborting)
@@ -89,6 +90,6 @@ func (r *reporter) explainAborted(f *Group) bool {
 	}
 	f.remedy("%s Otherwise take the latest producer ID from the first command, and find its transactional ID with the second:", findError)
 	tool := r.tool("kafka-transactions.sh")
-	f.Commands = []string{fmt.Sprintf("%s describe-producers %s --partition %d", tool, option("--topic", f.Topic), first), tool + " list"}
+	f.Commands = []string{fmt.Sprintf("%s describe-producers %s --partition %d", tool, quote.Option("--topic", f.Topic), first), tool + " list"}
 	return true
 }

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"fmt"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -14,7 +15,7 @@ import (
 // explainPending describes offset commits in an open transaction.
 func (r *reporter) explainPending(f *Group) {
 	since := longest(f.Partitions, func(p *GroupPartition) float64 { return p.PendingSeconds })
-	f.Headline = fmt.Sprintf("group %s waits for a transaction: its commits on %s are in one that is still open", name(f.Group), f.names())
+	f.Headline = fmt.Sprintf("group %s waits for a transaction: its commits on %s are in one that is still open", quote.Name(f.Group), f.names())
 	if since > 0 {
 		f.Headline += ", seen for " + text.Span(since)
 	}
@@ -67,7 +68,7 @@ func (r *reporter) stepForPending(f *Group) string {
 		}
 	}
 	if holder != "" {
-		return "Follow the advice for the transaction " + name(holder) + ", which probably has these offsets."
+		return "Follow the advice for the transaction " + quote.Name(holder) + ", which probably has these offsets."
 	}
 	return advice.FindHolder
 }

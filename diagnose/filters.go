@@ -1,6 +1,9 @@
 package diagnose
 
-import "github.com/lso-exporter/lso-exporter/lag"
+import (
+	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/lag"
+)
 
 var (
 	filterUnmatched   = omission{"nothing_selected", "%s"}
@@ -17,7 +20,7 @@ func (r *reporter) checkFilterMatches() {
 		switch likely := r.LikelyFilters[u.Selection]; {
 		case ofNamedTopics, ofNamedGroups: // reported by name
 		case likely != "":
-			r.omit(filterMistyped.of(string(u.Selection), u, u.Selection, shell(likely)))
+			r.omit(filterMistyped.of(string(u.Selection), u, u.Selection, quote.Shell(likely)))
 		default:
 			r.omit(filterUnmatched.of(string(u.Selection), u))
 		}

@@ -6,12 +6,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 )
-
-// Name formats a topic, group or ID as reports do: quoted if it has special characters.
-func Name(s string) string { return name(s) }
 
 // leadingPartition matches a headline that begins with a partition, such as "orders-3".
 var leadingPartition = regexp.MustCompile(`^\S+-\d+ `)
@@ -27,12 +23,6 @@ func Title(headline string) string {
 	first, size := utf8.DecodeRuneInString(headline)
 	return string(unicode.ToUpper(first)) + headline[size:]
 }
-
-// The quoting of names in sentences and in commands.
-func name(s string) string             { return quote.Name(s) }
-func shell(s string) string            { return quote.Shell(s) }
-func option(flag, value string) string { return quote.Option(flag, value) }
-func printable(s string) string        { return quote.Printable(s) }
 
 // enumerate joins the first names, and counts the rest.
 func enumerate(names []string) string {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -168,7 +169,7 @@ func (f *Group) subject() condition.Subject { return condition.Subject{Group: f.
 func (f *Group) names() string {
 	list := make([]string, len(f.Partitions))
 	for i, p := range f.Partitions {
-		list[i] = fmt.Sprintf("%s-%d", name(f.Topic), p.Partition)
+		list[i] = fmt.Sprintf("%s-%d", quote.Name(f.Topic), p.Partition)
 	}
 	return enumerate(list)
 }

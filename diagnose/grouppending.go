@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -44,7 +45,7 @@ func (r *reporter) pendingAmong(f *Group) []string {
 	for _, c := range f.view.Pending {
 		samePartition := func(p GroupPartition) bool { return p.Partition == c.Partition }
 		if c.Topic == f.Topic && r.isPending(f.view, c) && slices.ContainsFunc(f.Partitions, samePartition) {
-			list = append(list, fmt.Sprintf("%s-%d", name(c.Topic), c.Partition))
+			list = append(list, fmt.Sprintf("%s-%d", quote.Name(c.Topic), c.Partition))
 		}
 	}
 	return list

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -20,11 +21,11 @@ func (r *reporter) headline(t *Transaction, p *HeldPartition, b *lag.Blocker) st
 	case len(p.Groups) == 0:
 		fmt.Fprintf(&s, "%s is blocked: ", p.name())
 	case len(p.Groups) == 1:
-		fmt.Fprintf(&s, "group %s on %s is blocked: ", name(p.Groups[0]), p.name())
+		fmt.Fprintf(&s, "group %s on %s is blocked: ", quote.Name(p.Groups[0]), p.name())
 	default:
 		names := make([]string, len(p.Groups))
 		for i, g := range p.Groups {
-			names[i] = name(g)
+			names[i] = quote.Name(g)
 		}
 		fmt.Fprintf(&s, "groups %s on %s are blocked: ", enumerate(names), p.name())
 	}
@@ -53,9 +54,9 @@ func (t *Transaction) subject(p *HeldPartition) string {
 	}
 	switch {
 	case t.TransactionalID != "" && producer != "":
-		return fmt.Sprintf("transaction %s (%s)", name(t.TransactionalID), producer)
+		return fmt.Sprintf("transaction %s (%s)", quote.Name(t.TransactionalID), producer)
 	case t.TransactionalID != "":
-		return "transaction " + name(t.TransactionalID)
+		return "transaction " + quote.Name(t.TransactionalID)
 	case producer != "":
 		return "a transaction of " + producer
 	}
@@ -78,9 +79,9 @@ func (r *reporter) verdictClause(t *Transaction, p *HeldPartition, b *lag.Blocke
 	state := ""
 	switch {
 	case t.Coordinator != nil && t.State != "":
-		state = fmt.Sprintf(", coordinator %d reports %s", *t.Coordinator, printable(string(t.State)))
+		state = fmt.Sprintf(", coordinator %d reports %s", *t.Coordinator, quote.Printable(string(t.State)))
 	case t.State != "":
-		state = fmt.Sprintf(", its coordinator reports %s", printable(string(t.State)))
+		state = fmt.Sprintf(", its coordinator reports %s", quote.Printable(string(t.State)))
 	}
 	deadline, dated := b.Deadline.Get()
 	switch t.Verdict {

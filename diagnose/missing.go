@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/grant"
@@ -135,7 +136,7 @@ func (r *reporter) listMissing(op operation, t target, harmless bool, hides stri
 func (t target) describe(safe bool) string {
 	var texts []string
 	for _, n := range t.names {
-		texts = append(texts, name(n.Text))
+		texts = append(texts, quote.Name(n.Text))
 	}
 	switch noun, first := nouns[t.on], t.names[0]; {
 	case t.on == grant.Cluster:

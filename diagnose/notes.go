@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
@@ -12,7 +13,7 @@ func (r *reporter) notePairs() {
 	for _, g := range r.selected.groups {
 		omitted := func(topic string) bool { return !r.selected.namesGroupOn(g.Name, topic) }
 		if r.selected.pairs[g.Name] != nil && slices.ContainsFunc(inputsOf(g), omitted) {
-			r.report.Notes = append(r.report.Notes, fmt.Sprintf("Group %s also reads other topics, which were not examined.", name(g.Name)))
+			r.report.Notes = append(r.report.Notes, fmt.Sprintf("Group %s also reads other topics, which were not examined.", quote.Name(g.Name)))
 		}
 	}
 }
@@ -22,7 +23,7 @@ func (r *reporter) notePairs() {
 func (r *reporter) noteDeclarations() {
 	for _, g := range r.selected.groups {
 		if interval, known := g.CommitInterval.Get(); known && g.Rhythm.Declared {
-			r.report.Notes = append(r.report.Notes, fmt.Sprintf("Group %s has a declared commit interval of %s.", name(g.Name), text.Span(interval)))
+			r.report.Notes = append(r.report.Notes, fmt.Sprintf("Group %s has a declared commit interval of %s.", quote.Name(g.Name), text.Span(interval)))
 		}
 	}
 }

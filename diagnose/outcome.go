@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -65,7 +66,7 @@ func (r *reporter) addEvidence(t *transactionDraft, b *lag.Blocker) {
 		t.probableEnds = append(t.probableEnds, offset)
 	}
 	for _, fact := range e.Facts {
-		fact = printable(fact)
+		fact = quote.Printable(fact)
 		if !slices.Contains(t.Evidence, fact) {
 			t.Evidence = append(t.Evidence, fact)
 		}
@@ -137,7 +138,7 @@ func (t *transactionDraft) nameCoveredElsewhere() {
 	var places []string
 	for _, c := range t.elsewhere {
 		if !slices.ContainsFunc(t.Partitions, func(p HeldPartition) bool { return p.Topic == c.Topic && p.Partition == c.Partition }) {
-			places = append(places, fmt.Sprintf("%s-%d from offset %d", name(c.Topic), c.Partition, c.Start))
+			places = append(places, fmt.Sprintf("%s-%d from offset %d", quote.Name(c.Topic), c.Partition, c.Start))
 		}
 	}
 	if len(places) > 0 {
@@ -155,7 +156,7 @@ func (r *reporter) explainRestore(t *transactionDraft) {
 	}
 	for _, p := range t.Partitions {
 		if strings.HasSuffix(p.Topic, "-changelog") {
-			t.meaning("%s appears to be a Kafka Streams changelog, which the application reads only when it starts. If the records are aborted, keep the application stopped until they are produced again.", name(p.Topic))
+			t.meaning("%s appears to be a Kafka Streams changelog, which the application reads only when it starts. If the records are aborted, keep the application stopped until they are produced again.", quote.Name(p.Topic))
 			return
 		}
 	}
@@ -290,14 +291,14 @@ func (r *Report) PassToRepair(flags [][2]string) {
 // connection returns the flags with which the commands of a single diagnosis connect.
 func (r *reporter) connection() (flags []string) {
 	for _, flag := range r.Connection {
-		flags = append(flags, flag[0]+"="+shell(flag[1]))
+		flags = append(flags, flag[0]+"="+quote.Shell(flag[1]))
 	}
 	if len(flags) > 0 {
 		return flags
 	}
-	flags = []string{"--kafka.brokers=" + shell(r.Bootstrap)}
+	flags = []string{"--kafka.brokers=" + quote.Shell(r.Bootstrap)}
 	if r.CommandConfig != "" {
-		flags = append(flags, "--command-config="+shell(r.CommandConfig))
+		flags = append(flags, "--command-config="+quote.Shell(r.CommandConfig))
 	}
 	return flags
 }

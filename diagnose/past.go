@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -34,6 +35,6 @@ func (r *reporter) describePast() {
 		out.addNote(unknownAtStart[past.State] + " before the exporter's start are unknown")
 	}
 	if past.Shortfall != "" {
-		out.addNote(printable(past.Shortfall))
+		out.addNote(quote.Printable(past.Shortfall))
 	}
 }

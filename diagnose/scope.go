@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -34,17 +35,17 @@ func (r *reporter) checkScopeCoversSelection() {
 	}
 	for _, g := range r.selected.groups {
 		if partlyWatched(g, watches) {
-			r.omit(groupBeyondScope.of("group "+g.Name, name(g.Name), otherSidecars(g)))
+			r.omit(groupBeyondScope.of("group "+g.Name, quote.Name(g.Name), otherSidecars(g)))
 		}
 	}
 	for _, topic := range r.Topics {
 		if watched, of := watchedPartitions(watches, topic); watched < of {
-			r.omit(topicBeyondScope.of("topic "+topic, watched, of, name(topic)))
+			r.omit(topicBeyondScope.of("topic "+topic, watched, of, quote.Name(topic)))
 		}
 	}
 	for _, id := range r.TransactionalIDs {
 		if r.idOutsideScope(id) {
-			r.omit(idBeyondScope.of("transactional ID "+id, name(id)))
+			r.omit(idBeyondScope.of("transactional ID "+id, quote.Name(id)))
 		}
 	}
 }
@@ -71,7 +72,7 @@ func otherSidecars(g *lag.GroupView) string {
 	const membersNamed = 3
 	var members []string
 	for _, m := range g.MemberList {
-		member := name(cmp.Or(m.InstanceID, strings.TrimPrefix(m.Host, "/")))
+		member := quote.Name(cmp.Or(m.InstanceID, strings.TrimPrefix(m.Host, "/")))
 		if m.OutOfScope && !slices.Contains(members, member) {
 			members = append(members, member)
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -121,7 +122,7 @@ func (n Notification) line(summary string) string {
 	if n.DelayReason != "" {
 		line += ". " + n.DelayReason
 	}
-	return printable(line)
+	return quote.Printable(line)
 }
 
 // entries writes a section's first entries in full and the rest briefly. It points out
@@ -181,15 +182,15 @@ func (t *printer) downstream(r *Report) {
 	}, func(i int) { t.headline(Title(r.Downstream[i].headline())) }, func(int) bool { return false })
 	t.WriteString("\n")
 	if len(r.Downstream) > 0 {
-		t.prose("", "Their missing input has not been written yet, so restarting them does not help. Run diagnose with "+option("--topic", r.Downstream[0].Root.Topic)+" for advice on the transaction.")
+		t.prose("", "Their missing input has not been written yet, so restarting them does not help. Run diagnose with "+quote.Option("--topic", r.Downstream[0].Root.Topic)+" for advice on the transaction.")
 	}
 	byReason := make(map[string][]string)
 	for _, u := range r.Untraced {
-		byReason[u.Reason] = append(byReason[u.Reason], name(u.Group))
+		byReason[u.Reason] = append(byReason[u.Reason], quote.Name(u.Group))
 	}
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
 		noun := text.Noun(len(byReason[reason]), "group")
-		t.prose("- ", "The output of "+noun+" "+enumerate(byReason[reason])+" is not followed: "+printable(reason)+".")
+		t.prose("- ", "The output of "+noun+" "+enumerate(byReason[reason])+" is not followed: "+quote.Printable(reason)+".")
 	}
 }
 
@@ -202,7 +203,7 @@ func (t *printer) forecasts(r *Report) {
 	t.section(bold, "FORECASTS")
 	t.WriteString("\n")
 	for _, f := range list[:min(len(list), maxPartitions)] {
-		t.prose("- ", fmt.Sprintf("Group %s on %s: %s", name(f.Group), name(f.Topic), f.news()))
+		t.prose("- ", fmt.Sprintf("Group %s on %s: %s", quote.Name(f.Group), quote.Name(f.Topic), f.news()))
 	}
 	if len(list) > maxPartitions {
 		t.prose("- ", omitted(len(list)-maxPartitions))
@@ -281,7 +282,7 @@ func (t *printer) audit(r *Report) {
 	a := &r.Audit
 	if a.Failure != "" {
 		t.section(bold, "CLUSTER AUDIT")
-		t.prose("", "The audit failed: "+printable(strings.ReplaceAll(a.Failure, "\n", "; ")))
+		t.prose("", "The audit failed: "+quote.Printable(strings.ReplaceAll(a.Failure, "\n", "; ")))
 		return
 	}
 	var weak, notChecked []Finding

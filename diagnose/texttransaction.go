@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -31,7 +32,7 @@ func (t *Transaction) title() string {
 		if t.Verdict == lag.Unknown {
 			subject = "transaction"
 		}
-		subject += " " + name(t.TransactionalID)
+		subject += " " + quote.Name(t.TransactionalID)
 	}
 	object := t.Partitions[0].name()
 	if others := len(t.Partitions) - 1; others > 0 {
@@ -86,7 +87,7 @@ func (t *Transaction) coordinatorFact() string {
 		parts = append(parts, fmt.Sprintf("broker %d", *t.Coordinator))
 	}
 	if t.State != "" {
-		parts = append(parts, "latest state "+printable(string(t.State)))
+		parts = append(parts, "latest state "+quote.Printable(string(t.State)))
 	}
 	return strings.Join(parts, ", ")
 }

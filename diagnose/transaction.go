@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -63,7 +64,7 @@ type Transaction struct {
 func (t *Transaction) groupNames(of func(HeldPartition) []string) (names []string) {
 	for _, p := range t.Partitions {
 		for _, group := range of(p) {
-			names = append(names, name(group))
+			names = append(names, quote.Name(group))
 		}
 	}
 	slices.Sort(names)
@@ -99,4 +100,4 @@ type HeldPartition struct {
 }
 
 // name returns "topic-partition".
-func (p *HeldPartition) name() string { return fmt.Sprintf("%s-%d", name(p.Topic), p.Partition) }
+func (p *HeldPartition) name() string { return fmt.Sprintf("%s-%d", quote.Name(p.Topic), p.Partition) }

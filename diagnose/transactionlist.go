@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
@@ -94,7 +95,7 @@ func (r *reporter) noteLostMarker(topic string, p *lag.PartitionView) {
 	if id == "" || !r.lostMarker(p.Blocker) {
 		return
 	}
-	transaction := fmt.Sprintf("the transaction %s on %s-%d", name(id), name(topic), p.Number)
+	transaction := fmt.Sprintf("the transaction %s on %s-%d", quote.Name(id), quote.Name(topic), p.Number)
 	application := cmp.Or(identity.Of(p.Application, id), id)
 	r.lostMarkers[id] = transaction
 	r.lostMarkers[application] = transaction

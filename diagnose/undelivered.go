@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
@@ -82,10 +83,10 @@ func (r *reporter) uncheckedHangs() {
 		if e.Result != lag.HangUnchecked || !r.selectsEnded(e) {
 			continue
 		}
-		subject := fmt.Sprintf("%s-%d", name(e.Topic), e.Partition)
+		subject := fmt.Sprintf("%s-%d", quote.Name(e.Topic), e.Partition)
 		sentence := fmt.Sprintf("the transaction that hung in %s at offset %d has ended, and it is not known yet whether its records were delivered", subject, e.Start)
 		if e.Failure != "" {
-			sentence += ": " + printable(e.Failure)
+			sentence += ": " + quote.Printable(e.Failure)
 		}
 		r.omit(NotChecked{Kind: "ended_hang", Subject: subject, Count: 1, Detail: e.Failure, Sentence: sentence})
 	}

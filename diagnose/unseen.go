@@ -3,6 +3,7 @@ package diagnose
 import (
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -15,7 +16,7 @@ var (
 // IDNotFound records that a transactional ID of the report could not be described.
 // The report is then not healthy.
 func (w *Watch) IDNotFound(id string, cause error) {
-	entry := idNotFound.of("transactional ID "+id, name(id), printable(cause.Error()))
+	entry := idNotFound.of("transactional ID "+id, quote.Name(id), quote.Printable(cause.Error()))
 	entry.Detail = cause.Error()
 	w.notFound = append(w.notFound, entry)
 }
@@ -27,7 +28,7 @@ func (w *Watch) ReportOnSeen(s Selection, seen func(application string) bool) *R
 	own.notFound = slices.Clone(w.notFound)
 	for _, application := range s.Applications {
 		if !seen(application) {
-			own.notFound = append(own.notFound, applicationUnseen.of("application "+application, name(application)))
+			own.notFound = append(own.notFound, applicationUnseen.of("application "+application, quote.Name(application)))
 		}
 	}
 	return own.ReportOn(s)
@@ -48,7 +49,7 @@ func (r *Report) NotFound() (sentences []string) {
 func (r *reporter) checkIDsSeen() {
 	for _, id := range r.TransactionalIDs {
 		if r.Unending && !r.idOutsideScope(id) && !r.seesID(id) {
-			r.omit(idUnseen.of("transactional ID "+id, name(id)))
+			r.omit(idUnseen.of("transactional ID "+id, quote.Name(id)))
 		}
 	}
 }

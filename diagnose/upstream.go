@@ -3,6 +3,7 @@ package diagnose
 import (
 	"slices"
 
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -13,7 +14,7 @@ var mayBeDownstream = omission{"upstream", "a selected group has nothing to read
 
 func (r *reporter) checkUpstream() {
 	if blocked := r.blockedUpstream(); blocked != "" {
-		r.omit(mayBeDownstream.of("pipeline", name(blocked)))
+		r.omit(mayBeDownstream.of("pipeline", quote.Name(blocked)))
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/web/api"
 )
@@ -12,9 +11,9 @@ import (
 // stateCell is the state in a row of the groups table. Class selects its colour.
 type stateCell struct{ Class, Text string }
 
-// stateOf returns the state of a row.
-func stateOf(states diagnose.GroupStates, g api.Group) stateCell {
-	state, description := states.Of(g.Group, g.Topic, g.State, g.CatchUp != nil)
+// StateOf returns the state of a row.
+func (p *page) StateOf(g api.Group) stateCell {
+	state, description := p.groupStates().Of(g.Group, g.Topic, g.State, g.CatchUp != nil)
 	return stateCell{state.String(), cmp.Or(description, "–")}
 }
 

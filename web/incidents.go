@@ -8,7 +8,7 @@ const visibleAlerts = 5
 // incidentAlerts are the alerts of an incident, pages first.
 type incidentAlerts struct{ Visible, Further []incident.Alert }
 
-func alertsOf(i Incident) incidentAlerts {
+func alertsOf(i incident.Incident) incidentAlerts {
 	all := incident.PagesFirst(i.Alerts)
 	n := min(len(all), visibleAlerts)
 	return incidentAlerts{all[:n], all[n:]}

@@ -9,8 +9,8 @@ import (
 func TestIncidentsAreFoundByTheirAlerts(t *testing.T) {
 	s := longWatched(aView())
 	s.DroppedIncidents = func() int { return 3 }
-	s.Incidents = func() []Incident {
-		return []Incident{
+	s.Incidents = func() []incident.Incident {
+		return []incident.Incident{
 			{ID: 1, Alerts: []incident.Alert{{Name: "KafkaGroupStopped", Group: "<mailer>", Topic: "emails"}}, OmittedAlerts: 2},
 			{ID: 2, Alerts: []incident.Alert{{Name: "KafkaTransactionsAborting", Application: "scorer"}}, FailedIDs: []string{"scorer-1"}, FailedTopics: []string{"scores"}},
 		}
@@ -20,7 +20,7 @@ func TestIncidentsAreFoundByTheirAlerts(t *testing.T) {
 		"application=scorer": 2, "transaction=scorer-1": 2, "topic=scores": 2, "q=scorer-1": 2,
 		"group=billing": 0, "topic=orders": 0, "application=other": 0, "transaction=other": 0, "q=other": 0,
 	} {
-		page := list[Incident](t, NewStatus(s), "incidents?"+query)
+		page := list[incident.Incident](t, NewStatus(s), "incidents?"+query)
 		if page.Total != min(want, 1) || want > 0 && page.Items[0].ID != want || page.Dropped != 3 {
 			t.Errorf("%s: %+v, want the incident %d", query, page, want)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/diagnose/setup"
 	"github.com/lso-exporter/lso-exporter/web/api"
+	"github.com/lso-exporter/lso-exporter/web/incident"
 )
 
 // previewRows is the length of a table that shares its page with others.
@@ -60,7 +61,7 @@ type page struct {
 	Groups       *table[api.Group]
 	Topics       *table[api.Topic]
 	Partitions   *table[api.Partition]
-	Incidents    *table[Incident]
+	Incidents    *table[incident.Incident]
 
 	groupStates func() diagnose.GroupStates // of Report
 
@@ -260,6 +261,3 @@ func (t *table[T]) Step(pages int) string {
 	}
 	return t.With("page", strconv.Itoa(n))
 }
-
-// StateOf returns the state in a row of the groups table.
-func (p *page) StateOf(g api.Group) stateCell { return stateOf(p.groupStates(), g) }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 )
 
 func TestSearchFindsWhatThePagePrints(t *testing.T) {
@@ -30,8 +31,8 @@ func TestSearchFindsWhatThePagePrints(t *testing.T) {
 func TestSearchFindsQuotedNames(t *testing.T) {
 	h := handler(oddView())
 	for _, name := range oddNames {
-		if got := list[struct{}](t, h, "groups?q="+url.QueryEscape(diagnose.Name(name))).Total; got == 0 {
-			t.Errorf("no group matches %s", diagnose.Name(name))
+		if got := list[struct{}](t, h, "groups?q="+url.QueryEscape(quote.Name(name))).Total; got == 0 {
+			t.Errorf("no group matches %s", quote.Name(name))
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -13,7 +14,7 @@ func describeSelection(s diagnose.Selection) string {
 	var parts []string
 	add := func(kind string, names []string) {
 		for _, name := range names {
-			parts = append(parts, kind+" "+diagnose.Name(name))
+			parts = append(parts, kind+" "+quote.Name(name))
 		}
 	}
 	add("group", s.Groups)

@@ -13,6 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/web/api"
+	"github.com/lso-exporter/lso-exporter/web/incident"
 )
 
 func decoded[T any](t *testing.T, h http.Handler, path string) (value T) {
@@ -86,7 +87,7 @@ func TestTheRowsOfASelection(t *testing.T) {
 			rows(t, h, "groups?"+query, func(g api.Group) string { return g.Group + "/" + g.Topic }),
 			rows(t, h, "partitions?"+query, func(p api.Partition) string { return fmt.Sprintf("%s-%d/%s", p.Topic, p.Partition, p.Group) }),
 			rows(t, h, "topics?"+query, func(t api.Topic) string { return t.Topic }),
-			rows(t, h, "incidents?"+query, func(i Incident) string { return i.TransactionalID }),
+			rows(t, h, "incidents?"+query, func(i incident.Incident) string { return i.TransactionalID }),
 		}
 		if got != want {
 			t.Errorf("%s: got %q, want %q", query, got, want)
@@ -152,7 +153,9 @@ func TestAPartialExporterDoesNotSpeakForTheCluster(t *testing.T) {
 
 func TestASelectionIsUnknownWhileKafkaIsDown(t *testing.T) {
 	s := kafkaDown()
-	s.Incidents = func() []Incident { return []Incident{{TransactionalID: "billing-7", Groups: []string{"billing"}}} }
+	s.Incidents = func() []incident.Incident {
+		return []incident.Incident{{TransactionalID: "billing-7", Groups: []string{"billing"}}}
+	}
 	checkPageSays(t, s, "/?group=billing", "<title>UNKNOWN – group billing", "No current data from Kafka", ">billing-7<")
 }
 

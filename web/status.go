@@ -21,9 +21,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/web/recent"
 )
 
-// Incident is an entry of the status page's history.
-type Incident = incident.Incident
-
 // Status holds the sources of the status page and its API.
 type Status struct {
 	// Cluster is the configured name, or empty. Brokers are the bootstrap servers.
@@ -42,7 +39,7 @@ type Status struct {
 	// UnappliedPatterns returns a sentence for each configured pattern that applies to no group. It may be nil.
 	UnappliedPatterns func() []string
 	// Incidents returns the recent incidents. It may be nil.
-	Incidents func() []Incident
+	Incidents func() []incident.Incident
 	// DroppedIncidents counts those with an alert that Incidents no longer returns. It may be nil.
 	DroppedIncidents func() int
 	// Proofs returns the encoded proofs on the hangs of a topic and a partition. An empty topic

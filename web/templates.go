@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
+	"github.com/lso-exporter/lso-exporter/internal/quote"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/web/api"
@@ -35,7 +36,7 @@ var (
 		"seconds":  func(s float64) string { return text.Span(time.Duration(s * float64(time.Second))) },
 		"count":    text.Count[int],
 		"span":     text.Span,
-		"name":     diagnose.Name,
+		"name":     quote.Name,
 		"clock":    func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
 		"served":   servedAddress,
 		"title":    diagnose.Title,

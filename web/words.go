@@ -31,7 +31,7 @@ var pastVerdicts = map[lag.Verdict]string{
 }
 
 // describeVerdict gives an incident's verdict, in the past tense once the incident has ended.
-func describeVerdict(i Incident) string {
+func describeVerdict(i incident.Incident) string {
 	if past, found := pastVerdicts[i.Verdict]; found && !i.End.IsZero() {
 		return past
 	}

@@ -25,8 +25,8 @@ func checkPageSays(t *testing.T, s Status, target string, phrases ...string) {
 
 func TestThePageHasWordsForIdentifiers(t *testing.T) {
 	s := statusOf(aView())
-	s.Incidents = func() []Incident {
-		return []Incident{{Start: now.Add(-time.Minute), End: now, Verdict: lag.OngoingTransaction, Ending: incident.AtDeadline}}
+	s.Incidents = func() []incident.Incident {
+		return []incident.Incident{{Start: now.Add(-time.Minute), End: now, Verdict: lag.OngoingTransaction, Ending: incident.AtDeadline}}
 	}
 	checkPageSays(t, s, "/", ">caught up<", ">was open too long<", "after 1 m: probably timed out")
 }

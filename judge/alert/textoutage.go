@@ -48,7 +48,7 @@ func FaultText(outages *outage.Set) Text {
 	if !f.Deadline.IsZero() {
 		t.Waiting = fmt.Sprintf("A transaction of %q times out at %s.", f.DeadlineOf, f.Deadline.UTC().Format("15:04 MST"))
 	}
-	t.Waiting = sentences(t.Waiting, describeWaiting("groups", f.Groups), describeWaiting("producers", f.Applications))
+	t.Waiting = sentences(t.Waiting, listNames("Waiting groups", f.Groups), listNames("Waiting producers", f.Applications))
 	return t
 }
 
@@ -121,8 +121,6 @@ func describeImpairments(impaired []*outage.Impairment) (text string) {
 	}
 	return text
 }
-
-func describeWaiting(noun string, names []string) string { return listNames("Waiting "+noun, names) }
 
 func listNames(heading string, names []string) string {
 	if len(names) == 0 {

@@ -109,7 +109,7 @@ func (w *writer) addTimeout(t *Text, own *condition.Condition) string {
 	t.Deadline = own.Cause.Deadline
 	at := t.Deadline.UTC().Format(timeOfDay)
 	t.Detail = sentences(t.Detail, fmt.Sprintf("The transaction %s is open on %s, and times out at %s. It may be this application's.",
-		own.Cause.Name(), place(own.Subject), at), describeWaiting("groups", w.blocked[own.Topic]))
+		own.Cause.Name(), place(own.Subject), at), listNames("Waiting groups", w.blocked[own.Topic]))
 	if !w.deadlineIsNear(own.Cause) {
 		return ""
 	}

@@ -24,7 +24,8 @@ func findBlocked(s *evaluation) {
 	for i := range s.set.All {
 		stalled[s.set.All[i].Topic] = true
 	}
-	for g, t := range s.groupTopics() {
+	for _, h := range s.history.Subjects {
+		g, t := h.GroupView, h.TopicView
 		if !stalled[t.Topic] {
 			continue
 		}

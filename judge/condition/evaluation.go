@@ -120,15 +120,4 @@ func (s *evaluation) partitionsBelowHWM() iter.Seq2[Subject, *lag.PartitionView]
 	}
 }
 
-// groupTopics yields the topics of every group.
-func (s *evaluation) groupTopics() iter.Seq2[*lag.GroupView, *lag.GroupTopicView] {
-	return func(yield func(*lag.GroupView, *lag.GroupTopicView) bool) {
-		for _, h := range s.history.Subjects {
-			if !yield(h.GroupView, h.TopicView) {
-				return
-			}
-		}
-	}
-}
-
 func offset(o lag.Offset) string { return strconv.FormatInt(int64(o), 10) }

@@ -67,7 +67,7 @@ func (s *evaluation) ofLostRows(h *history.Subject, lost []*lag.GroupPartitionVi
 func (s *evaluation) bridgeLoss(h *history.Subject) {
 	// A new exporter has not watched for long enough to call the group lost.
 	overtaken := func(row *lag.GroupPartitionView) bool {
-		return history.MayHaveLost(row) && s.mayBeLate(h, row)
+		return history.MayHaveLost(row) && s.mayBeLate(row)
 	}
 	if h.HadLongWait() {
 		s.continueAlert(h, rows(h.TopicView, overtaken))

@@ -5,11 +5,7 @@ import (
 	"strconv"
 
 	"github.com/lso-exporter/lso-exporter/internal/text"
-	"github.com/lso-exporter/lso-exporter/judge/history"
 )
-
-// Removal holds the last committed offsets that a group had on a topic.
-type Removal = history.Removal
 
 // OffsetsRemoved holds after committed offsets of a running group have expired or were deleted.
 var OffsetsRemoved = &Kind{

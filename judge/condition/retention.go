@@ -103,7 +103,7 @@ func (s *evaluation) dangerTo(h *history.Subject, worst forecast.Heading, m marg
 			if d.Left > max(m.of(d.Of), s.leastMargin(h, p.Row)) || s.ignores(h, d.Limit) {
 				continue
 			}
-			if s.mayBeLate(h, p.Row) {
+			if s.mayBeLate(p.Row) {
 				found.undecided = append(found.undecided, p.Row)
 			}
 			// A group that works off a burst loses ground, but may finish in half the time left.

@@ -55,7 +55,7 @@ func findStopped(s *evaluation) {
 			s.excuseUnmeasured(h, stop)
 			continue
 		}
-		if waiting := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.mayBeLate(h, row) }); len(waiting) > 0 {
+		if waiting := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.mayBeLate(row) }); len(waiting) > 0 {
 			c := s.ofStop(h, waiting, suspects[h.Group])
 			c.Excused = true
 			if !slices.ContainsFunc(waiting, func(row *lag.GroupPartitionView) bool { return row.RecordSeen }) {
@@ -113,7 +113,7 @@ func ignoresRecord(g *lag.GroupView, row *lag.GroupPartitionView) bool {
 // mayBeLate reports whether a record waits on a partition where the group has not been seen working.
 // Cadence may excuse all that this process has observed. But the wait can have begun earlier, so the
 // rules need an excused condition to continue an earlier exporter's pages.
-func (s *evaluation) mayBeLate(h *history.Subject, row *lag.GroupPartitionView) bool {
+func (s *evaluation) mayBeLate(row *lag.GroupPartitionView) bool {
 	if !row.Committed.IsKnown() || row.IdleFor() < s.policy.StillAfter {
 		return false
 	}
@@ -127,7 +127,7 @@ func stillChecking(row *lag.GroupPartitionView) bool { return row.Checking && !r
 // ofStop returns the condition of a subject's waiting partitions.
 func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionView, suspect *Condition) Condition {
 	c := s.ofWait(h, stopped, longestIdle(stopped))
-	c.Episode = waitOf(h, stopped)
+	c.Episode = waitOf(stopped)
 	hasStateStopped := slices.ContainsFunc(stopped, func(row *lag.GroupPartitionView) bool { return row.State == lag.StateStopped })
 	c.delayWhile(Dormant(h.GroupView) && !hasStateStopped, delay.Dormant)
 	if s.mayHaveReadAll(h, stopped) {
@@ -197,7 +197,7 @@ const unconfirmed = "?"
 // waitOf returns the episode of a stopped group. To a process that does not know the cadence, healthy
 // partitions look stopped too. The age of the unread records tells every process the same partition:
 // the first of the partitions that have waited longest.
-func waitOf(h *history.Subject, stopped []*lag.GroupPartitionView) string {
+func waitOf(stopped []*lag.GroupPartitionView) string {
 	const ageError = 5 // two processes' ages of one record differ by up to a fifth
 	var oldest time.Duration
 	for _, row := range stopped {

@@ -52,7 +52,7 @@ func (s *evaluation) continueStop(h *history.Subject) {
 	}
 	c := ofRows(h, waiting)
 	c.For = longestWait(waiting) - s.policy.StillAfter
-	c.Episode = unassignedEpisode(h, waiting)
+	c.Episode = unassignedEpisode(waiting)
 	c.Handover.Unlearned = handover.Unassigned
 	c.Excused = true
 	c.delay(delay.NeedNotRun, delay.Open)
@@ -61,6 +61,6 @@ func (s *evaluation) continueStop(h *history.Subject) {
 
 // unassignedEpisode returns an episode that does not depend on a Fetch, which only an exporter that saw
 // the topic being read sends.
-func unassignedEpisode(h *history.Subject, waiting []*lag.GroupPartitionView) string {
-	return strings.TrimSuffix(waitOf(h, waiting), unconfirmed)
+func unassignedEpisode(waiting []*lag.GroupPartitionView) string {
+	return strings.TrimSuffix(waitOf(waiting), unconfirmed)
 }

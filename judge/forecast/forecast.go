@@ -13,21 +13,15 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
-// Subject is a group on a topic.
-type Subject = history.Key
-
-// Skip is a range of offsets that a group passed without reading them.
-type Skip = history.Skip
-
 // Set holds the forecasts of one view. It is immutable.
 type Set struct {
 	// All has an entry for each subject that is behind or has skipped records, in the order
 	// of the view.
 	All []*Forecast
 	// Skips holds the skips that this view revealed.
-	Skips []Skip
+	Skips []history.Skip
 
-	index map[Subject]*Forecast
+	index map[history.Key]*Forecast
 }
 
 // Of returns the forecast of a group on a topic, or nil. The set may be nil.
@@ -35,12 +29,12 @@ func (s *Set) Of(group, topic string) *Forecast {
 	if s == nil {
 		return nil
 	}
-	return s.index[Subject{Group: group, Topic: topic}]
+	return s.index[history.Key{Group: group, Topic: topic}]
 }
 
 // Forecast is the outlook of a group on a topic.
 type Forecast struct {
-	Subject
+	history.Key
 	// Behind means that the group is behind on some partition, and Waiting that the group is stopped or
 	// blocked on some partition.
 	Behind, Waiting bool
@@ -60,7 +54,7 @@ type Forecast struct {
 
 	// Deleted, Reset, Moved and Skips come from the history.
 	Deleted, Reset, Moved lag.Count
-	Skips                 []Skip
+	Skips                 []history.Skip
 }
 
 // Partition is the outlook on a partition on which a group is behind.
@@ -78,16 +72,16 @@ type Partition struct {
 
 // From returns the forecasts of the view that a store has just observed.
 func From(view *lag.View, store *history.Store) *Set {
-	set := &Set{Skips: store.Skips, index: make(map[Subject]*Forecast)}
+	set := &Set{Skips: store.Skips, index: make(map[history.Key]*Forecast)}
 	for _, s := range store.Subjects {
-		f := Forecast{Subject: s.Key, Deleted: s.Deleted, Reset: s.Reset, Moved: s.Moved, Skips: s.Skips}
+		f := Forecast{Key: s.Key, Deleted: s.Deleted, Reset: s.Reset, Moved: s.Moved, Skips: s.Skips}
 		getsNoReadings := s.GroupView.Abandoned || s.TopicView.Left
 		if len(s.Readings) > 0 || getsNoReadings {
 			f.estimate(view, s)
 		}
 		if f.Behind || len(f.Skips) > 0 {
-			set.index[f.Subject] = new(f)
-			set.All = append(set.All, set.index[f.Subject])
+			set.index[f.Key] = new(f)
+			set.All = append(set.All, set.index[f.Key])
 		}
 	}
 	return set

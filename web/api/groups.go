@@ -7,6 +7,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -78,7 +79,7 @@ func (s Snapshot) groups(q Query, selected func(group, topic string) bool) (*Pag
 			topics = []lag.GroupTopicView{{}}
 		}
 		for _, t := range topics {
-			f := forecasts[forecast.Subject{Group: g.Name, Topic: t.Topic}]
+			f := forecasts[history.Key{Group: g.Name, Topic: t.Topic}]
 			if selected(g.Name, t.Topic) && (q.finds(g.Name, t.Topic, t.State.String()) || q.finds(printedState(states(), g.Name, &t, f))) {
 				items = append(items, Group{
 					Group: g.Name, Topic: t.Topic, State: t.State, Members: pointer(g.Members), LSOLag: pointer(t.LSOLag), HWMLag: pointer(t.HWMLag),
@@ -100,19 +101,19 @@ func printedState(states diagnose.GroupStates, group string, t *lag.GroupTopicVi
 }
 
 // forecasts indexes the report's forecasts.
-func (s Snapshot) forecasts() map[forecast.Subject]diagnose.Forecast {
-	index := make(map[forecast.Subject]diagnose.Forecast)
+func (s Snapshot) forecasts() map[history.Key]diagnose.Forecast {
+	index := make(map[history.Key]diagnose.Forecast)
 	for _, f := range s.Report.Forecasts {
-		index[forecast.Subject{Group: f.Group, Topic: f.Topic}] = f
+		index[history.Key{Group: f.Group, Topic: f.Topic}] = f
 	}
 	return index
 }
 
 // headroom returns the least retention headroom of the groups that a transaction blocks.
-func headroom(forecasts map[forecast.Subject]diagnose.Forecast, partitions []diagnose.HeldPartition) (least *float64) {
+func headroom(forecasts map[history.Key]diagnose.Forecast, partitions []diagnose.HeldPartition) (least *float64) {
 	for _, p := range partitions {
 		for _, group := range p.Groups {
-			if left := forecasts[forecast.Subject{Group: group, Topic: p.Topic}].RetentionHeadroomSeconds; left != nil && (least == nil || *left < *least) {
+			if left := forecasts[history.Key{Group: group, Topic: p.Topic}].RetentionHeadroomSeconds; left != nil && (least == nil || *left < *least) {
 				least = left
 			}
 		}

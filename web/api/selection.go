@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
-	"github.com/lso-exporter/lso-exporter/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/web/incident"
 )
@@ -20,16 +20,16 @@ func (s Snapshot) selected() diagnose.Selected {
 
 // selectedGroups returns whether a group on a topic is selected, or waits for a selected transaction.
 func (s Snapshot) selectedGroups() func(group, topic string) bool {
-	selected, blocked := s.selected(), make(map[forecast.Subject]bool)
+	selected, blocked := s.selected(), make(map[history.Key]bool)
 	for _, t := range s.Report.Transactions {
 		for _, p := range t.Partitions {
 			for _, group := range p.Groups {
-				blocked[forecast.Subject{Group: group, Topic: p.Topic}] = true
+				blocked[history.Key{Group: group, Topic: p.Topic}] = true
 			}
 		}
 	}
 	return func(group, topic string) bool {
-		return selected.HasGroupOn(group, topic) || blocked[forecast.Subject{Group: group, Topic: topic}]
+		return selected.HasGroupOn(group, topic) || blocked[history.Key{Group: group, Topic: topic}]
 	}
 }
 

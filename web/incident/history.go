@@ -11,7 +11,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
-	"github.com/lso-exporter/lso-exporter/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/proof"
 )
@@ -57,15 +57,15 @@ type Incident struct {
 	TransactionalID string      `json:"transactional_id,omitempty"`
 	Verdict         lag.Verdict `json:"verdict,omitempty"`
 	// Outcome is that of a hang's open records. It is merged if its partitions differ.
-	Outcome    lag.Outcome        `json:"transaction_outcome,omitempty"`
-	Deadline   time.Time          `json:"deadline,omitzero"`
-	Partitions []Partition        `json:"partitions"`
-	Groups     []string           `json:"blocked_groups"`
-	Skipped    []forecast.Skip    `json:"skipped,omitempty"`
-	Removed    *condition.Removal `json:"removed,omitempty"`
-	Records    []Records          `json:"records,omitempty"`
-	Settled    []proof.Settled    `json:"settled,omitempty"`
-	Outage     *Outage            `json:"outage,omitempty"`
+	Outcome    lag.Outcome      `json:"transaction_outcome,omitempty"`
+	Deadline   time.Time        `json:"deadline,omitzero"`
+	Partitions []Partition      `json:"partitions"`
+	Groups     []string         `json:"blocked_groups"`
+	Skipped    []history.Skip   `json:"skipped,omitempty"`
+	Removed    *history.Removal `json:"removed,omitempty"`
+	Records    []Records        `json:"records,omitempty"`
+	Settled    []proof.Settled  `json:"settled,omitempty"`
+	Outage     *Outage          `json:"outage,omitempty"`
 	// Alert and Summary are the name and the title of the last alert that was due for it. No ticket replaces a page.
 	Alert   string `json:"alert,omitempty"`
 	Summary string `json:"summary,omitempty"`

@@ -3,12 +3,12 @@ package incident
 import (
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/judge/condition"
+	"github.com/lso-exporter/lso-exporter/judge/history"
 )
 
 // addRemovals records the removals of the view that ended now, and returns their incidents. Their
 // alert is a ticket, which may be read long after its condition has ended.
-func (h *History) addRemovals(removals []condition.Removal, now time.Time) (begun []Incident) {
+func (h *History) addRemovals(removals []history.Removal, now time.Time) (begun []Incident) {
 	for _, r := range removals {
 		if !r.Found.Equal(now) {
 			continue

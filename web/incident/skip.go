@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
-	"github.com/lso-exporter/lso-exporter/judge/forecast"
+	"github.com/lso-exporter/lso-exporter/judge/history"
 )
 
 // addSkips records skips, and returns the incidents that they began. A group that skips again
 // and again on a topic has one incident, so that it does not push out all others.
-func (h *History) addSkips(skips []forecast.Skip) (begun []Incident) {
+func (h *History) addSkips(skips []history.Skip) (begun []Incident) {
 	known := h.count
 	for _, k := range skips {
 		at := slices.IndexFunc(h.ended, func(i *Incident) bool {
