@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/defaults"
@@ -55,12 +54,7 @@ func newAlert(a *alert.Alert) Alert {
 		Since: a.Since, Deadline: a.Deadline,
 		Summary: a.Title, NextStep: a.Step, Command: a.Command, Detail: a.WholeDetail(), Runbook: runbookOf(a.Kind),
 	}
-	if n, err := strconv.ParseInt(a.Partition, 10, 32); err == nil {
-		out.Partition = new(int32(n))
-	}
-	if n, err := strconv.ParseInt(a.Broker, 10, 32); err == nil {
-		out.Broker = new(lag.BrokerID(n))
-	}
+	out.Partition, out.Broker = a.Numbers()
 	if a.Transaction != nil {
 		out.TransactionalID = a.Transaction.TransactionalID
 	}

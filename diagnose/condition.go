@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"fmt"
-	"strconv"
 
 	"github.com/lso-exporter/lso-exporter/internal/manual"
 	"github.com/lso-exporter/lso-exporter/internal/quote"
@@ -55,13 +54,14 @@ func newCondition(c *condition.Condition, explained bool) Condition {
 	if c.Detail != "" {
 		out.Meaning = append(out.Meaning, c.Detail)
 	}
+	out.Partition, out.Broker = c.Numbers()
 	subject := quote.Name(c.Topic)
-	if n, err := strconv.ParseInt(c.Partition, 10, 32); err == nil {
-		out.Partition, subject = new(int32(n)), subject+"-"+c.Partition
+	if out.Partition != nil {
+		subject += "-" + c.Partition
 	}
-	switch n, err := strconv.ParseInt(c.Broker, 10, 32); {
-	case err == nil:
-		out.Broker, subject = new(lag.BrokerID(n)), "broker "+c.Broker
+	switch {
+	case out.Broker != nil:
+		subject = "broker " + c.Broker
 	case c.Kind.OfProof():
 		subject = "the exporter"
 	case c.Kind.Level == condition.Application:

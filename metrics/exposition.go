@@ -216,11 +216,7 @@ func (c *pageCollector) Collect(samples chan<- prometheus.Metric) {
 	if shown == nil {
 		shown = &page{objects: &objects{Result: judge.Result{Alerts: &alert.Set{}}}}
 	}
-	current := 0.0
-	if shown.objects.Alerts.Current {
-		current = 1
-	}
-	gauge(c.current, current, shardLabel(c.exposition.options.Shard), "true")
+	gauge(c.current, oneIf(shown.objects.Alerts.Current), shardLabel(c.exposition.options.Shard), "true")
 	gauge(c.partitions, float64(shown.objects.partitionCount))
 	gauge(c.groups, float64(len(shown.objects.groups)))
 	for _, label := range alterableLabels {

@@ -22,9 +22,7 @@ func ofGroup(m Metric, samples func(*lag.GroupView, emit), extra ...string) sour
 // ofGroupTopic declares a metric of each group and topic.
 func ofGroupTopic(m Metric, samples func(*lag.GroupTopicView, emit), extra ...string) source {
 	m.Collector = "groups"
-	s := declare(m, groupTopicLabels, extra, func(o *objects) []labelled[*lag.GroupTopicView] { return o.groupTopicsWithTotals }, samples)
-	s.level = perTopic
-	return s
+	return atLevel(perTopic, declare(m, groupTopicLabels, extra, func(o *objects) []labelled[*lag.GroupTopicView] { return o.groupTopicsWithTotals }, samples))
 }
 
 // ofGroupPartition declares a metric of each group and partition.

@@ -16,17 +16,13 @@ func seconds(value lag.OptionalInt[time.Duration], add emit) {
 // ofShare declares a metric of each partition of a share group.
 func ofShare(m Metric, samples func(*lag.ShareView, emit)) source {
 	m.Collector = "groups"
-	s := declare(m, groupPartitionLabels, nil, func(o *objects) []labelled[*lag.ShareView] { return o.shares }, samples)
-	s.level = perPartition
-	return s
+	return atLevel(perPartition, declare(m, groupPartitionLabels, nil, func(o *objects) []labelled[*lag.ShareView] { return o.shares }, samples))
 }
 
 // ofPending declares a metric of each pending commit of a group.
 func ofPending(m Metric, samples func(*lag.PendingCommit, emit)) source {
 	m.Collector = "groups"
-	s := declare(m, groupPartitionLabels, nil, func(o *objects) []labelled[*lag.PendingCommit] { return o.pendingCommits }, samples)
-	s.level = perPartition
-	return s
+	return atLevel(perPartition, declare(m, groupPartitionLabels, nil, func(o *objects) []labelled[*lag.PendingCommit] { return o.pendingCommits }, samples))
 }
 
 // groupProgressSources are the group metrics other than offset lags.

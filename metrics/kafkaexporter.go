@@ -182,18 +182,14 @@ func ofEveryPartition(m Metric, samples func(*lag.PartitionView, emit)) source {
 
 func ofConsumerGroupPartition(m Metric, samples func(*lag.GroupPartitionView, emit)) source {
 	m.Collector = "groups"
-	s := declareSeq(m, []string{"consumergroup", "topic", "partition"}, nil,
+	return atLevel(perPartition, declareSeq(m, []string{"consumergroup", "topic", "partition"}, nil,
 		func(o *objects) iter.Seq[labelled[*lag.GroupPartitionView]] {
 			return o.partitionsOf(asConsumerGroup(o.kafkaExporterRows))
-		}, samples)
-	s.level = perPartition
-	return s
+		}, samples))
 }
 
 func ofConsumerGroupTopic(m Metric, samples func(*lag.GroupTopicView, emit)) source {
 	m.Collector = "groups"
-	s := declare(m, []string{"consumergroup", "topic"}, nil,
-		func(o *objects) []labelled[*lag.GroupTopicView] { return asConsumerGroup(o.groupTopicsWithTotals) }, samples)
-	s.level = perTopic
-	return s
+	return atLevel(perTopic, declare(m, []string{"consumergroup", "topic"}, nil,
+		func(o *objects) []labelled[*lag.GroupTopicView] { return asConsumerGroup(o.groupTopicsWithTotals) }, samples))
 }

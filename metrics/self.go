@@ -241,14 +241,10 @@ func (s *Self) ReadGap(took time.Duration) { s.histogram(readGap).Observe(took.S
 
 // Collector records a collector's result in the last sweep.
 func (s *Self) Collector(name string, success bool, took time.Duration) {
-	value := 0.0
-	if success {
-		value = 1
-	}
 	if name == txnlog {
 		s.log.readable.Store(success)
 	}
-	s.gauge(collectorSuccess, name).Set(value)
+	s.gauge(collectorSuccess, name).Set(oneIf(success))
 	s.gauge(collectorDuration, name).Set(took.Seconds())
 }
 

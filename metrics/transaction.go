@@ -1,10 +1,6 @@
 package metrics
 
-import (
-	"strconv"
-
-	"github.com/lso-exporter/lso-exporter/lag"
-)
+import "github.com/lso-exporter/lso-exporter/lag"
 
 // transactionSources are the metrics from the coordinators' transaction listings.
 var transactionSources = []source{
@@ -42,6 +38,6 @@ func (o *objects) addTransactions(view *lag.View, applications *applicationLabel
 	for i := range view.Completing {
 		c := &view.Completing[i]
 		ascending("coordinators", view.Completing, i, func(c *lag.Completion) lag.BrokerID { return c.Broker })
-		o.completing = append(o.completing, labelled[*lag.Completion]{c, o.labels(o.pair("broker", strconv.Itoa(int(c.Broker))))})
+		o.completing = append(o.completing, labelled[*lag.Completion]{c, o.labels(o.number("broker", int32(c.Broker)))})
 	}
 }

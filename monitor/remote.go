@@ -36,8 +36,6 @@ func ParseExporter(text string) (*url.URL, error) {
 // the exporter must monitor a cluster of that name. warn receives the name if the exporter
 // chooses among several.
 func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluster string, s diagnose.Selection, warn func(string)) (*diagnose.Report, error) {
-	ctx, cancel := withRemoteTimeout(ctx)
-	defer cancel()
 	query := url.Values{"group": s.Groups, "topic": s.Topics, "transaction": s.TransactionalIDs, "application": s.Applications, "cluster": {cluster}}.Encode()
 	var report diagnose.Report
 	switch err := getReport(ctx, client, base, cluster, "/api/report?"+query, intoJSON(&report, largestResponse), warn); {
@@ -51,8 +49,6 @@ func AskExporter(ctx context.Context, client *http.Client, base *url.URL, cluste
 
 // AskForSetup returns which incidents page with a running exporter. cluster is as for AskExporter.
 func AskForSetup(ctx context.Context, client *http.Client, base *url.URL, cluster string) (*setup.Report, error) {
-	ctx, cancel := withRemoteTimeout(ctx)
-	defer cancel()
 	var report setup.Report
 	switch err := getReport(ctx, client, base, cluster, "/api/setup?cluster="+url.QueryEscape(cluster), intoJSON(&report, largestResponse), func(string) {}); {
 	case err != nil:
@@ -78,6 +74,8 @@ func noReport(base *url.URL) error {
 
 // getReport reads a route of one cluster, whether or not the exporter monitors several.
 func getReport(ctx context.Context, client *http.Client, base *url.URL, cluster, route string, read bodyReader, warn func(string)) error {
+	ctx, cancel := withRemoteTimeout(ctx)
+	defer cancel()
 	root := strings.TrimSuffix(base.String(), "/")
 	r, err := get(ctx, client, root+route, read)
 	if chosen := clusterRoute.FindStringSubmatch(strings.TrimPrefix(r.path, base.Path)); chosen != nil {

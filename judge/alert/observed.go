@@ -126,9 +126,9 @@ func groupTopicOf(g *lag.GroupView, topic string) *lag.GroupTopicView {
 	if g == nil {
 		return nil
 	}
-	for _, topics := range [][]lag.GroupTopicView{g.Topics, g.ShareTopics, g.UncommittedTopics} {
-		if i := slices.IndexFunc(topics, func(t lag.GroupTopicView) bool { return t.Topic == topic }); i >= 0 {
-			return &topics[i]
+	for t := range g.AllTopics {
+		if t.Topic == topic {
+			return t
 		}
 	}
 	return nil

@@ -58,7 +58,7 @@ func Judge(s *lag.AuditSample) *lag.Audit {
 		feature(s, lag.TransactionVersion, "transaction.version", completeTransactions),
 		feature(s, lag.GroupVersion, "group.version", consumerProtocol),
 		proofRetention(state),
-		{Name: lag.UndeclaredReadUncommitted, Result: lag.NotChecked, Unchecked: 1, Gap: lag.GapGroupsNotRead},
+		notChecked(lag.UndeclaredReadUncommitted, lag.GapGroupsNotRead),
 	}
 	if state != nil {
 		a.StateCompaction = state.Compaction
@@ -76,12 +76,15 @@ func topic(s *lag.AuditSample, name string) *lag.AuditedTopic {
 	return nil
 }
 
-// addUnchecked counts n resources that could not be read. It keeps the first gap.
-func addUnchecked(c *lag.Check, n int, gap lag.Gap) {
-	c.Unchecked += n
-	if c.Gap == "" {
-		c.Gap = gap
-	}
+// addUnchecked counts a resource that could not be read. It keeps the first gap.
+func addUnchecked(c *lag.Check, gap lag.Gap) {
+	c.Unchecked++
+	c.Gap = cmp.Or(c.Gap, gap)
+}
+
+// notChecked returns a check whose only resource could not be read.
+func notChecked(name lag.CheckName, gap lag.Gap) lag.Check {
+	return lag.Check{Name: name, Result: lag.NotChecked, Unchecked: 1, Gap: gap}
 }
 
 // decide returns a check with its result. Weak takes precedence over NotChecked, and NotChecked over
@@ -98,34 +101,35 @@ func decide(c lag.Check, weak bool) lag.Check {
 	return c
 }
 
+// decideBySubjects decides a check that is weak if it has subjects. Its value is their number.
+func decideBySubjects(c lag.Check) lag.Check {
+	c.Value = strconv.Itoa(len(c.Subjects))
+	return decide(c, len(c.Subjects) > 0)
+}
+
 // replication checks the lowest replica count among an internal topic's partitions.
 func replication(name lag.CheckName, t *lag.AuditedTopic) lag.Check {
-	c := lag.Check{Name: name}
 	if t == nil || len(t.Partitions) == 0 {
-		addUnchecked(&c, 1, lag.GapNotListed)
-		return decide(c, false)
+		return notChecked(name, lag.GapNotListed)
 	}
 	fewest := t.Partitions[0].Replicas
 	for _, p := range t.Partitions {
 		fewest = min(fewest, p.Replicas)
 	}
-	c.Value = strconv.Itoa(fewest)
+	c := lag.Check{Name: name, Value: strconv.Itoa(fewest)}
 	return decide(c, fewest < recommendedReplicas)
 }
 
 // minInSync checks min.insync.replicas of an internal topic.
 func minInSync(name lag.CheckName, t *lag.AuditedTopic) lag.Check {
-	c := lag.Check{Name: name}
 	if t == nil {
-		addUnchecked(&c, 1, lag.GapNotListed)
-		return decide(c, false)
+		return notChecked(name, lag.GapNotListed)
 	}
 	n, known := t.MinInSync.Get()
 	if !known {
-		addUnchecked(&c, 1, t.ConfigGap)
-		return decide(c, false)
+		return notChecked(name, t.ConfigGap)
 	}
-	c.Value = strconv.Itoa(n)
+	c := lag.Check{Name: name, Value: strconv.Itoa(n)}
 	return decide(c, n < recommendedMinISR)
 }
 
@@ -135,7 +139,7 @@ func coordinators(topics ...*lag.AuditedTopic) lag.Check {
 	c := lag.Check{Name: lag.Coordinators}
 	for _, t := range topics {
 		if t == nil {
-			addUnchecked(&c, 1, lag.GapNotListed)
+			addUnchecked(&c, lag.GapNotListed)
 			continue
 		}
 		for _, p := range t.Partitions {
@@ -144,8 +148,7 @@ func coordinators(topics ...*lag.AuditedTopic) lag.Check {
 			}
 		}
 	}
-	c.Value = strconv.Itoa(len(c.Subjects))
-	return decide(c, len(c.Subjects) > 0)
+	return decideBySubjects(c)
 }
 
 // fragilePartitions finds the Fragile partitions of user topics that transactions write
@@ -165,10 +168,10 @@ func fragilePartitions(s *lag.AuditSample) lag.Check {
 			transactional, read := p.Transactional.Get()
 			switch {
 			case !known:
-				addUnchecked(&c, 1, t.ConfigGap)
+				addUnchecked(&c, t.ConfigGap)
 			case !fragile:
 			case !read:
-				addUnchecked(&c, 1, p.Gap)
+				addUnchecked(&c, p.Gap)
 			case transactional:
 				n++
 			}
@@ -201,13 +204,12 @@ func uncleanElection(s *lag.AuditSample) lag.Check {
 		t := &s.Topics[i]
 		switch unclean, known := t.Unclean.Get(); {
 		case !known:
-			addUnchecked(&c, 1, t.ConfigGap)
+			addUnchecked(&c, t.ConfigGap)
 		case unclean:
 			c.Subjects = append(c.Subjects, t.Name)
 		}
 	}
-	c.Value = strconv.Itoa(len(c.Subjects))
-	return decide(c, len(c.Subjects) > 0)
+	return decideBySubjects(c)
 }
 
 // maxTransactionTimeout checks the longest timeout that any broker allows.
@@ -218,7 +220,7 @@ func maxTransactionTimeout(s *lag.AuditSample) lag.Check {
 		b := &s.Brokers[i]
 		d, known := b.MaxTransactionTimeout.Get()
 		if !known {
-			addUnchecked(&c, 1, gapOf(b))
+			addUnchecked(&c, gapOf(b))
 		}
 		longest = max(longest, d)
 	}
@@ -234,24 +236,21 @@ func verification(s *lag.AuditSample) lag.Check {
 		b := &s.Brokers[i]
 		switch on, known := b.Verification.Get(); {
 		case !known:
-			addUnchecked(&c, 1, gapOf(b))
+			addUnchecked(&c, gapOf(b))
 		case !on:
 			c.Subjects = append(c.Subjects, fmt.Sprintf("broker %d", b.ID))
 		}
 	}
-	c.Value = strconv.Itoa(len(c.Subjects))
-	return decide(c, len(c.Subjects) > 0)
+	return decideBySubjects(c)
 }
 
 // feature checks a finalized feature level.
 func feature(s *lag.AuditSample, name lag.CheckName, feature string, enough int16) lag.Check {
-	c := lag.Check{Name: name}
 	levels, known := s.Features.Get()
 	if !known {
-		addUnchecked(&c, 1, s.FeaturesGap)
-		return decide(c, false)
+		return notChecked(name, s.FeaturesGap)
 	}
-	c.Value = strconv.Itoa(int(levels[feature]))
+	c := lag.Check{Name: name, Value: strconv.Itoa(int(levels[feature]))}
 	return decide(c, levels[feature] < enough)
 }
 

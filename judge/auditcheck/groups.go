@@ -2,7 +2,6 @@ package auditcheck
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -32,7 +31,7 @@ func undeclaredReadUncommitted(view *lag.View, sight lag.Sight) lag.Check {
 	seesOnlySome := sight.AllGroups == lag.Known(false) || covered.Shard != ""
 	readsNone := slices.Contains(covered.Disabled, "groups") || slices.Contains(covered.Disabled, "offsets")
 	if seesOnlySome || readsNone {
-		addUnchecked(&c, 1, lag.GapGroupsNotRead)
+		addUnchecked(&c, lag.GapGroupsNotRead)
 	}
 	for i := range view.Groups {
 		g := &view.Groups[i]
@@ -46,6 +45,5 @@ func undeclaredReadUncommitted(view *lag.View, sight lag.Sight) lag.Check {
 			c.Subjects = append(c.Subjects, g.Name+" ("+strings.Join(topics, ", ")+")")
 		}
 	}
-	c.Value = strconv.Itoa(len(c.Subjects))
-	return decide(c, len(c.Subjects) > 0)
+	return decideBySubjects(c)
 }

@@ -93,6 +93,17 @@ type Subject struct {
 	Affects outage.Extent
 }
 
+// Numbers returns the subject's partition and broker. Each is nil if the subject has none.
+func (s Subject) Numbers() (partition *int32, broker *lag.BrokerID) {
+	if n, err := strconv.ParseInt(s.Partition, 10, 32); err == nil {
+		partition = new(int32(n))
+	}
+	if n, err := strconv.ParseInt(s.Broker, 10, 32); err == nil {
+		broker = new(lag.BrokerID(n))
+	}
+	return partition, broker
+}
+
 // OfPartition returns the subject of a partition.
 func OfPartition(topic string, number int32) Subject {
 	return Subject{Topic: topic, Partition: strconv.Itoa(int(number))}

@@ -74,10 +74,7 @@ func (s *evaluation) excuseUnmeasured(h *history.Subject, stop *Condition) {
 	if !h.TopicView.Expectation.Unmeasured || hasCause || stop.Excused || stop.Due() {
 		return
 	}
-	wait := longestIdle(stop.Rows)
-	for _, row := range stop.Rows {
-		wait = max(wait, row.LSOLagFor.OrZero())
-	}
+	wait := max(longestIdle(stop.Rows), oldestLag(stop.Rows))
 	if limit := s.ticketAfter(h); wait < limit {
 		stop.Excused, stop.ExcusedUntil = true, limit
 	}
@@ -165,6 +162,14 @@ func AllUnassigned(partitions []*lag.GroupPartitionView) bool {
 // neverCommitted reports whether a group has no committed offset at all.
 func neverCommitted(g *lag.GroupView) bool { return len(g.Topics)+len(g.ShareTopics) == 0 }
 
+// oldestLag returns the greatest LSO lag in time of some partitions, or 0 if none is known.
+func oldestLag(waiting []*lag.GroupPartitionView) (oldest time.Duration) {
+	for _, row := range waiting {
+		oldest = max(oldest, row.LSOLagFor.OrZero())
+	}
+	return oldest
+}
+
 // longestIdle returns the longest wait of some partitions.
 func longestIdle(waiting []*lag.GroupPartitionView) (longest time.Duration) {
 	for _, row := range waiting {
@@ -199,10 +204,7 @@ const unconfirmed = "?"
 // the first of the partitions that have waited longest.
 func waitOf(stopped []*lag.GroupPartitionView) string {
 	const ageError = 5 // two processes' ages of one record differ by up to a fifth
-	var oldest time.Duration
-	for _, row := range stopped {
-		oldest = max(oldest, row.LSOLagFor.OrZero())
-	}
+	oldest := oldestLag(stopped)
 	row := stopped[slices.IndexFunc(stopped, func(row *lag.GroupPartitionView) bool { return row.LSOLagFor.OrZero() >= oldest-oldest/ageError })]
 	if row.IdleFor() < row.WaitingFor {
 		return "" // the member has worked since, so the offset does not identify this stop

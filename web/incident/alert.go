@@ -58,25 +58,17 @@ func newAlert(a *alert.Alert, now time.Time) Alert {
 		Name: a.Name, Severity: a.Severity(), Summary: a.Title, page: a.Critical(),
 		Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects), Start: a.Since, Due: now,
 	}
-	if a.Partition != "" {
-		out.Partition = new(number(a.Partition))
-	}
-	if a.Broker != "" {
-		out.Broker = new(lag.BrokerID(number(a.Broker)))
-	}
+	out.Partition, out.Broker = a.Numbers()
 	if a.Transaction != nil {
 		out.TransactionalID = a.Transaction.TransactionalID
 	}
 	return out
 }
 
-// number returns the partition or the broker of a subject.
-func number(decimal string) int32 {
-	n, _ := strconv.ParseInt(decimal, 10, 32) // a condition wrote it
-	return int32(n)
+func partitionOf(a *alert.Alert) Partition {
+	n, _ := strconv.ParseInt(a.Partition, 10, 32) // a condition wrote it
+	return Partition{a.Topic, int32(n)}
 }
-
-func partitionOf(a *alert.Alert) Partition { return Partition{a.Topic, number(a.Partition)} }
 
 // dueIn returns the due alerts of a set, pages first.
 func dueIn(alerts *alert.Set) []alert.Alert {

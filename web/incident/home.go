@@ -104,7 +104,7 @@ func (s *homes) cause(a *alert.Alert) *Incident {
 			return i
 		}
 	case a.Kind.OfEndedHangs():
-		return s.newest[trait{sort: ofHang, topic: a.Topic, partition: number(a.Partition)}]
+		return s.newest[trait{sort: ofHang, topic: a.Topic, partition: partitionOf(a).Partition}]
 	}
 	return nil
 }

@@ -104,7 +104,7 @@ func (h *History) incidentOfCheck(check lag.OutageCheck) (overlapping *Incident)
 		case i == nil, i.Outage == nil:
 		case i.Outage.ExactlyOnce.has(check):
 			return i
-		case !i.Start.After(check.Returned) && (i.End.IsZero() || !i.End.Before(check.Began)):
+		case !i.Start.After(check.Returned) && i.lastedUntil(check.Began):
 			overlapping = i
 		}
 	}
