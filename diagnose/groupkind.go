@@ -82,16 +82,13 @@ func (r *reporter) excusedUntil(group, topic string) time.Duration {
 
 // isSlow reports whether a group's next record is older than its usual delay explains.
 func (r *reporter) isSlow(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) bool {
-	late, _ := r.lagFor(g.Name, t, row).Get()
-	return late >= r.StillAfter+usualDelay(g, p)
+	return r.lagFor(g.Name, t, row).OrZero() >= r.StillAfter+usualDelay(g, p)
 }
 
 // usualDelay is how long a record normally waits for its producer's commit and then
 // for the group's.
 func usualDelay(g *lag.GroupView, p *lag.PartitionView) time.Duration {
-	commit, _ := g.CommitInterval.Get()
-	transaction, _ := p.UsualTransaction.Get()
-	return commit + transaction
+	return g.CommitInterval.OrZero() + p.UsualTransaction.OrZero()
 }
 
 // beyond reports whether a committed offset is above the high watermark in this sweep.

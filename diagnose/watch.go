@@ -119,8 +119,7 @@ func (w *Watch) Snapshot() *Watch {
 // forgetDenials removes a topic from w.unreadable once a Fetch has returned its records.
 func (w *Watch) forgetDenials(view *lag.View) {
 	fetched := func(row lag.GroupPartitionView) bool {
-		readable, _ := row.Readable.Get()
-		return readable > 0 || row.RecordSeen
+		return row.Readable.OrZero() > 0 || row.RecordSeen
 	}
 	for i := range view.Groups {
 		for _, t := range view.Groups[i].Topics {

@@ -82,8 +82,7 @@ func (o *objects) addMembers(g *lag.GroupView) {
 		return // its members read the same partitions, so none has a lag of its own
 	}
 	group := o.pair("group", g.Name)
-	assignment, _ := g.Assignment.Get()
-	for _, t := range assignment {
+	for _, t := range g.Assignment.OrZero() {
 		for _, m := range o.memberTotals(g, t) {
 			o.countIfAltered(clientIDLabel, m.clientID)
 			labels := o.labels(group, o.topic(t.Topic), o.pair(clientIDLabel, m.clientID), o.pair("member_host", m.host))

@@ -145,12 +145,10 @@ func (d Diagnosis) watch(ctx context.Context, watch *diagnose.Watch, seen *obser
 			d.Proven(preview.Next(watch, d.gatherEvidence(ctx, kafka)))
 		}
 		d.Progress(fmt.Sprintf("watching for %v, at most %v: %s", spent.Round(time.Second), d.Wait, strings.Join(pending, ", ")))
-		timer := time.NewTimer(pause)
 		select {
 		case <-ctx.Done():
-			timer.Stop()
 			return true
-		case <-timer.C:
+		case <-time.After(pause):
 		}
 	}
 }

@@ -55,8 +55,7 @@ func (r *reports) recordApplications(view *lag.View) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	maps.DeleteFunc(r.applications, func(_ string, at time.Time) bool { return view.Ended.Sub(at) > nameRetention })
-	counts, _ := view.TransactionalIDs.Get()
-	for _, count := range counts {
+	for _, count := range view.TransactionalIDs.OrZero() {
 		r.applications[count.Application] = view.Ended
 	}
 	if log := view.TransactionLog; log != nil {

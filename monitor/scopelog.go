@@ -25,9 +25,8 @@ type scopeLog struct {
 }
 
 func (l *scopeLog) observe(logger zerolog.Logger, view *lag.View) {
-	watches, _ := view.Scope.Get()
 	lines, idleMember := []string{}, false
-	for _, w := range watches {
+	for _, w := range view.Scope.OrZero() {
 		lines, idleMember = append(lines, w.String()), idleMember || w.Reason == lag.WatchMember
 	}
 	if l.logged == nil || !slices.Equal(lines, l.logged) {

@@ -27,12 +27,7 @@ func (c Commands) Deliver(ends []lag.EndedHang) (step, command string) {
 
 // onlyDoubtful reports whether the outcome of all undelivered records is unknown.
 func onlyDoubtful(ends []lag.EndedHang) bool {
-	for _, e := range ends {
-		if !e.OnlyDoubtful() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(ends, func(e lag.EndedHang) bool { return !e.OnlyDoubtful() })
 }
 
 // CheckHangs returns the dry run that compares the markers of one partition's ended hangs with their outcomes.

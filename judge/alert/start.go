@@ -77,13 +77,12 @@ func (s *start) noteMissing(previous map[Key]*Alert, present map[Key]int, view *
 
 // gainsPartition reports whether the scope of a view has a partition that the previous scope lacked.
 func gainsPartition(previous, view *lag.View) bool {
-	before, _ := previous.Scope.Get()
-	now, _ := view.Scope.Get()
+	before := previous.Scope.OrZero()
 	had := make(map[string][]int32, len(before))
 	for _, watch := range before {
 		had[watch.Topic] = append(had[watch.Topic], watch.Partitions...)
 	}
-	for _, watch := range now {
+	for _, watch := range view.Scope.OrZero() {
 		for _, partition := range watch.Partitions {
 			if !slices.Contains(had[watch.Topic], partition) {
 				return true

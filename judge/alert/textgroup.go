@@ -213,11 +213,8 @@ func StepAfterLoss(g *lag.GroupView, lost *condition.Condition) string {
 	if lost != nil && lost.Deadline.Backdated > 0 {
 		stopLoss = advice.FixTimestamps
 	}
-	var members int
-	if g != nil {
-		members, _ = g.Members.Get()
-	}
-	return advice.AfterLoss(members > 0, stopLoss)
+	hasMembers := g != nil && g.Members.OrZero() > 0
+	return advice.AfterLoss(hasMembers, stopLoss)
 }
 
 // writeDoubt gives the ticket on a topic without a member its own title and step.

@@ -60,8 +60,7 @@ func newWriter(view *lag.View, conditions *condition.Set, o *Options) *writer {
 			w.blocked[c.Topic] = append(w.blocked[c.Topic], c.Group)
 		}
 	}
-	watches, _ := view.Scope.Get()
-	for _, watch := range watches {
+	for _, watch := range view.Scope.OrZero() {
 		if watch.Reason == lag.WatchTopic || watch.Reason == lag.WatchTransactionalID {
 			w.written[watch.Topic] = true
 		}

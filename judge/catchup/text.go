@@ -3,6 +3,7 @@ package catchup
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -53,15 +54,14 @@ func (s summary) caughtUp(after time.Duration) Group {
 func (s summary) of(found []finding) Group {
 	g := s.describe()
 	byCause := make(map[cause][]finding)
-	var causes []cause
 	for _, f := range found {
 		if f.partition != nil {
 			g.Partitions = append(g.Partitions, f.report())
 		}
-		byCause[f.cause], causes = append(byCause[f.cause], f), append(causes, f.cause)
+		byCause[f.cause] = append(byCause[f.cause], f)
 	}
-	slices.Sort(causes)
-	for _, c := range slices.Compact(causes) {
+	causes := slices.Sorted(maps.Keys(byCause))
+	for _, c := range causes {
 		g.Reasons = append(g.Reasons, s.reason(c, byCause[c]))
 	}
 	if s.hasNoMembers() && byCause[fewMembers] == nil {

@@ -15,7 +15,7 @@ var CoordinatorCompleting = &Kind{
 	finder: stateless(func(s *evaluation) {
 		for _, c := range s.Completing {
 			if c.Longest > 0 {
-				s.add(Condition{Subject: Subject{Broker: strconv.Itoa(int(c.Broker))}, For: c.Longest})
+				s.add(Condition{Broker: strconv.Itoa(int(c.Broker)), For: c.Longest})
 			}
 		}
 	}),

@@ -78,7 +78,7 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 		if !repeated || !test(name, count) {
 			f.since = time.Time{}
 			if s.Ended.Sub(f.held) < endedFor {
-				s.add(Condition{Subject: Subject{Application: name}, Ended: true})
+				s.add(Condition{Application: name, Ended: true})
 			}
 			continue
 		}
@@ -87,7 +87,7 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 			f.since = f.recent[0].at
 			f.found = f.read
 		}
-		c := Condition{Subject: Subject{Application: name}, For: f.read.Sub(f.since), Cause: Cause{TransactionalID: f.id}, Failed: maps.Clone(f.failed)}
+		c := Condition{Application: name, For: f.read.Sub(f.since), Cause: Cause{TransactionalID: f.id}, Failed: maps.Clone(f.failed)}
 		c.delay(delay.Threshold, f.found.Sub(f.since)+s.threshold(s.kind))
 		s.add(c)
 	}

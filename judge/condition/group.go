@@ -38,7 +38,7 @@ func rows(t *lag.GroupTopicView, test func(*lag.GroupPartitionView) bool) (passe
 // ofRows returns a condition of some partitions of a subject.
 func ofRows(h *history.Subject, affected []*lag.GroupPartitionView) Condition {
 	return Condition{
-		Subject: Subject{Group: h.Group, Topic: h.Topic}, Rows: affected,
+		Group: h.Group, Topic: h.Topic, Rows: affected,
 		Detail: owners(h.GroupView, affected), LockedOutBy: NameMembers(h.LockedOutBy()),
 	}
 }

@@ -62,7 +62,7 @@ func addPendingCommits(s *evaluation, g *lag.GroupView) {
 	stall := s.set.Find(Stalled, OfPartition(outage.OffsetsTopic, partition))
 	abnormal := stall != nil && stall.Holds()
 	for _, commit := range g.Pending {
-		c := Condition{Subject: Subject{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition))}, For: commit.For}
+		c := Condition{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition)), For: commit.For}
 		c.delay(delay.UsualTransaction, max(limit.declared, limit.learned))
 		if limit == (pendingLimit{}) {
 			c.Handover.Unlearned = handover.PendingCommit.Of(g.Name)

@@ -17,7 +17,7 @@ func (s *evaluation) doubtRecreation(r history.Recreation) {
 	if wait < late || s.policy.Exempt(r.Group) {
 		return
 	}
-	c := Condition{Subject: Subject{Group: r.Group, Topic: r.Topic}, For: wait - s.policy.StillAfter}
+	c := Condition{Group: r.Group, Topic: r.Topic, For: wait - s.policy.StillAfter}
 	if r.WaitedBefore < late+s.policy.StoppedAlertsAfter {
 		c.delay(delay.Doubt, cadence.TicketAfter(late, s.policy.StoppedAlertsAfter)-s.policy.StillAfter)
 	}

@@ -76,7 +76,7 @@ func (m lastTimeouts) find(s *evaluation) {
 	}
 	m.expire(s)
 	for _, name := range slices.Sorted(maps.Keys(m)) {
-		c := Condition{Subject: Subject{Application: name}, For: s.Ended.Sub(m[name].at), Cause: Cause{TransactionalID: m[name].transactionalID}}
+		c := Condition{Application: name, For: s.Ended.Sub(m[name].at), Cause: Cause{TransactionalID: m[name].transactionalID}}
 		m[name].failed.forgetBefore(s.Ended.Add(-EventLasts))
 		c.Failed = maps.Clone(m[name].failed)
 		_, c.MissedDeadline = cadence.AtRisk(m[name].timeout, 0)

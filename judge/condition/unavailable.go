@@ -59,7 +59,7 @@ type downtime struct {
 // condition applies a view with some fault, and returns the condition of an extent. The missing brokers are
 // its Episode, so that the steps of a rolling restart do not continue each other.
 func (d *downtime) condition(s *evaluation, extent outage.Extent) (c Condition, holds bool) {
-	c = Condition{Subject: Subject{Affects: extent}, Episode: fmt.Sprint(s.Outages.MissingBrokers()), Handover: handover.Request{Unlearned: handover.Fault}}
+	c = Condition{Affects: extent, Episode: fmt.Sprint(s.Outages.MissingBrokers()), Handover: handover.Request{Unlearned: handover.Fault}}
 	c.delay(delay.BrokerRestart, min(brokerRestart, s.policy.StoppedAlertsAfter))
 	switch {
 	case s.Outages.Fault.Affects(extent):

@@ -101,7 +101,7 @@ func (l *Ledger) follow(view *lag.View) {
 			f.group, f.missingFor = g, 0
 		} else if o, measured := l.policy(g.Name); measured {
 			l.followed[g.Name] = &followed{
-				Account: Account{Group: g.Name}, objective: o, group: g, opened: view.Ended,
+				Group: g.Name, objective: o, group: g, opened: view.Ended,
 				leftovers: make(leftovers), shares: make(shares),
 			}
 		}

@@ -35,8 +35,7 @@ type Prober struct {
 // New returns a prober that waits for each response for some time. It is nil if no broker responds.
 func New(client collector.Client, view *lag.View, timeout time.Duration) *Prober {
 	p := &Prober{client: client, view: view, timeout: timeout}
-	cluster, _ := view.Cluster.Get()
-	for _, b := range cluster.Brokers {
+	for _, b := range view.Cluster.OrZero().Brokers {
 		silent := func(m lag.Miss) bool { return m.Resource == lag.BrokerResource(int32(b.ID)) && m.Silent() }
 		if !slices.ContainsFunc(view.Missed, silent) {
 			p.brokers = append(p.brokers, int32(b.ID))

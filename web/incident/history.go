@@ -300,7 +300,7 @@ func (i *Incident) ending(view *lag.View) Ending {
 	case view.TransactionLog != nil:
 		for _, e := range view.TransactionLog.Ended {
 			// A later transaction of the same ID is shorter than the incident.
-			if took, _ := e.Duration.Get(); e.ID == i.TransactionalID && took > i.seen.Sub(i.Start)/2 {
+			if e.ID == i.TransactionalID && e.Duration.OrZero() > i.seen.Sub(i.Start)/2 {
 				return Ending(e.Result)
 			}
 		}
