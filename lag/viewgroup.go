@@ -1,15 +1,8 @@
 package lag
 
-import (
-	"sort"
-	"strings"
-)
+import "github.com/lso-exporter/lso-exporter/internal/sorted"
 
 // Group returns a group of the view, or nil.
 func (v *View) Group(name string) *GroupView {
-	i, found := sort.Find(len(v.Groups), func(i int) int { return strings.Compare(name, v.Groups[i].Name) })
-	if !found {
-		return nil
-	}
-	return &v.Groups[i]
+	return sorted.Find(v.Groups, name, func(g *GroupView) string { return g.Name })
 }

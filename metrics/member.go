@@ -1,9 +1,9 @@
 package metrics
 
 import (
-	"slices"
 	"strings"
 
+	"github.com/lso-exporter/lso-exporter/internal/sorted"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
@@ -117,9 +117,8 @@ func (o *objects) memberTotals(g *lag.GroupView, t lag.TopicAssignment) (totals 
 
 // rowsOn returns a group's partitions of a topic that have a committed offset.
 func rowsOn(g *lag.GroupView, topic string) []lag.GroupPartitionView {
-	at, found := slices.BinarySearchFunc(g.Topics, topic, func(t lag.GroupTopicView, name string) int { return strings.Compare(t.Topic, name) })
-	if !found {
-		return nil
+	if t := sorted.Find(g.Topics, topic, func(t *lag.GroupTopicView) string { return t.Topic }); t != nil {
+		return t.Partitions
 	}
-	return g.Topics[at].Partitions
+	return nil
 }

@@ -1,10 +1,9 @@
 package history
 
 import (
-	"cmp"
-	"slices"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/sorted"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -32,14 +31,7 @@ func measured(row *lag.GroupPartitionView) bool {
 
 // Row returns the row of a partition, or nil. The rows are sorted by partition.
 func Row(rows []lag.GroupPartitionView, partition int32) *lag.GroupPartitionView {
-	if i := int(partition); i < len(rows) && rows[i].Partition == partition {
-		return &rows[i]
-	}
-	i, found := slices.BinarySearchFunc(rows, partition, func(r lag.GroupPartitionView, n int32) int { return cmp.Compare(r.Partition, n) })
-	if !found {
-		return nil
-	}
-	return &rows[i]
+	return sorted.Partition(rows, partition, func(r *lag.GroupPartitionView) int32 { return r.Partition })
 }
 
 // offset returns a committed offset as it was last known before the present view.
