@@ -6,9 +6,6 @@
 package history
 
 import (
-	"cmp"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -95,28 +92,6 @@ func (s *Subject) BeyondLastPause() (unknown lag.OptionalInt[time.Duration]) {
 		return unknown
 	}
 	return lag.KnownInt((s.now - s.committedAt - s.lastPause).Duration())
-}
-
-// Topic returns a topic of a view, or nil.
-func Topic(view *lag.View, name string) *lag.TopicView {
-	i, found := slices.BinarySearchFunc(view.Topics, name, func(t lag.TopicView, name string) int { return strings.Compare(t.Name, name) })
-	if !found {
-		return nil
-	}
-	return &view.Topics[i]
-}
-
-// Partition returns a partition of a topic, or nil.
-func Partition(topic *lag.TopicView, number int32) *lag.PartitionView {
-	all := topic.Partitions
-	if i := int(number); i >= 0 && i < len(all) && all[i].Number == number {
-		return &all[i]
-	}
-	i, found := slices.BinarySearchFunc(all, number, func(p lag.PartitionView, n int32) int { return cmp.Compare(p.Number, n) })
-	if !found {
-		return nil
-	}
-	return &all[i]
 }
 
 // InState returns the subject's partitions that have a state, with or without a committed offset.
