@@ -86,18 +86,10 @@ type Owner struct {
 	Host       string `json:"host"`
 }
 
-// pointer returns a pointer to a known value, or nil.
-func pointer[T lag.Int](o lag.OptionalInt[T]) *T {
-	if v, known := o.Get(); known {
-		return new(v)
-	}
-	return nil
-}
-
 // newGroup returns an entry without partitions.
 func newGroup(g *lag.GroupView, topic string, kind Kind) *Group {
 	return &Group{
-		Group: g.Name, Topic: topic, Kind: kind, Type: g.Type, State: g.State, Members: pointer(g.Members),
+		Group: g.Name, Topic: topic, Kind: kind, Type: g.Type, State: g.State, Members: g.Members.Pointer(),
 		Partitions: []GroupPartition{}, Meaning: []string{}, Remedy: []string{}, view: g,
 	}
 }

@@ -135,8 +135,8 @@ func (r *reporter) showsHealthy(group string, waited time.Duration) bool {
 // addRow adds a partition to an entry.
 func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartitionView) {
 	p := GroupPartition{
-		Partition: row.Partition, Committed: pointer(row.Committed), LSOLag: pointer(row.LSOLag), HWMLag: pointer(row.HWMLag),
-		Readable: pointer(row.Readable), UnmovedSeconds: row.WaitingFor.Seconds(), idleFor: row.IdleFor(), onlyAborted: row.OnlyAborted,
+		Partition: row.Partition, Committed: row.Committed.Pointer(), LSOLag: row.LSOLag.Pointer(), HWMLag: row.HWMLag.Pointer(),
+		Readable: row.Readable.Pointer(), UnmovedSeconds: row.WaitingFor.Seconds(), idleFor: row.IdleFor(), onlyAborted: row.OnlyAborted,
 	}
 	if f.Kind == KindUnassigned {
 		p.UnmovedSeconds += row.UnassignedFor.Seconds()

@@ -249,10 +249,7 @@ func (r *reporter) count() {
 	if r.Unending {
 		c.Bootstrap = r.Bootstrap
 	}
-	c.Topics, c.Groups = len(r.view.Topics), len(r.view.Groups)
-	for i := range r.view.Topics {
-		c.Partitions += len(r.view.Topics[i].Partitions)
-	}
+	c.Topics, c.Partitions, c.Groups = len(r.view.Topics), r.view.PartitionCount(), len(r.view.Groups)
 }
 
 // partition returns a partition of the view, or nil.

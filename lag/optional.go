@@ -57,6 +57,14 @@ func (o OptionalInt[T]) OrZero() T {
 	return T(o.rank - rankOfZero)
 }
 
+// Pointer returns the value for JSON, in which an unknown one is null or omitted.
+func (o OptionalInt[T]) Pointer() *T {
+	if !o.IsKnown() {
+		return nil
+	}
+	return new(o.OrZero())
+}
+
 // KnownBelow reports whether two values are known, and the first is the lower one.
 func KnownBelow[T Int](a, b OptionalInt[T]) bool { return a.IsKnown() && a.rank < b.rank }
 

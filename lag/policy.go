@@ -28,7 +28,7 @@ type Policy struct {
 	DeclaredTogether func(a, b string) bool
 
 	// FixedStillAfter reports whether Settings.StillAfter applies to a group whatever its
-	// commit interval. It may be nil.
+	// commit interval. Default: none.
 	FixedStillAfter func(group string) bool
 
 	// CommitsLastRecord reports whether a group commits the offset of its last processed record instead of
@@ -36,7 +36,7 @@ type Policy struct {
 	CommitsLastRecord func(group string) bool
 
 	// ReadsPartially reports whether a group without members reads only some partitions of
-	// its topics on purpose. It may be nil.
+	// its topics on purpose. Default: none.
 	ReadsPartially func(group string) bool
 
 	// GroupSeen is how long records may wait for a group without members before it counts as
@@ -63,27 +63,16 @@ type Policy struct {
 }
 
 func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
-	learned := func(string) time.Duration { return 0 }
-	if p.CommitInterval == nil {
-		p.CommitInterval = learned
-	}
-	if p.DurationOfID == nil {
-		p.DurationOfID = learned
-	}
-	if p.Ephemeral == nil {
-		p.Ephemeral = func(string) bool { return false }
-	}
-	if p.PerhapsEphemeral == nil {
-		p.PerhapsEphemeral = func(string) bool { return false }
-	}
+	p.CommitInterval = orAlways(p.CommitInterval, 0)
+	p.DurationOfID = orAlways(p.DurationOfID, 0)
+	p.Ephemeral = orAlways(p.Ephemeral, false)
+	p.PerhapsEphemeral = orAlways(p.PerhapsEphemeral, false)
+	p.FixedStillAfter = orAlways(p.FixedStillAfter, false)
+	p.CommitsLastRecord = orAlways(p.CommitsLastRecord, false)
+	p.ReadsPartially = orAlways(p.ReadsPartially, false)
+	p.FetchEarly = orAlways(p.FetchEarly, Limits{})
 	if p.DeclaredTogether == nil {
 		p.DeclaredTogether = func(string, string) bool { return true }
-	}
-	if p.CommitsLastRecord == nil {
-		p.CommitsLastRecord = func(string) bool { return false }
-	}
-	if p.FetchEarly == nil {
-		p.FetchEarly = func(string) Limits { return Limits{} }
 	}
 	p.GroupSeen = cmp.Or(p.GroupSeen, defaults.GroupSeen)
 	p.GroupStopped = cmp.Or(p.GroupStopped, KnownInt(defaults.Thresholds["alerts.group_stopped"]))

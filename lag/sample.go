@@ -33,20 +33,10 @@ type Sample struct {
 	// TransactionRecords are the records appended to __transaction_state since the
 	// previous sweep. They are in log order for each transactional ID. Ongoing records may be missing.
 	TransactionRecords []TransactionRecord
-	// LogAccess says whether Kafka lets the txnlog collector read that topic.
-	LogAccess LogAccess
-	// LogCoverage says whose records are among TransactionRecords.
-	LogCoverage LogCoverage
 
 	// Census is the latest listing of transactional IDs, or nil if no listing exists or the listing has
 	// expired.
 	Census *Census
-
-	// Intents are the transactional IDs with IntentPrefix that have not committed, as of the last
-	// listing of the census or the scope.
-	Intents []string
-	// ListedIDs are the transactional IDs in that listing. It is empty without one.
-	ListedIDs IDSet
 }
 
 // Topic is one topic as Metadata and ListOffsets describe it.

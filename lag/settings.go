@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -42,27 +43,25 @@ type Settings struct {
 
 // WithDefaults returns the settings with a default in each unset field. It panics if they are invalid.
 func (s Settings) WithDefaults() Settings {
-	if s.StillAfter == 0 {
-		s.StillAfter = defaults.StillAfter
-	}
-	if s.StalledAfter == 0 {
-		s.StalledAfter = 10 * time.Second
-	}
-	if s.ReadUncommitted == nil {
-		s.ReadUncommitted = func(string) bool { return false }
-	}
-	if s.TellsTransaction == nil {
-		s.TellsTransaction = func(string) bool { return true }
-	}
+	s.StillAfter = cmp.Or(s.StillAfter, defaults.StillAfter)
+	s.StalledAfter = cmp.Or(s.StalledAfter, 10*time.Second)
+	s.ReadUncommitted = orAlways(s.ReadUncommitted, false)
+	s.TellsTransaction = orAlways(s.TellsTransaction, true)
+	s.Assigned = orAlways(s.Assigned, true)
 	if s.Application == nil {
 		s.Application = func(id string) string { return id }
-	}
-	if s.Assigned == nil {
-		s.Assigned = func(Member) bool { return true }
 	}
 	s.Policy = s.Policy.withDefaults(s.StalledAfter)
 	if s.Period <= 0 || s.StillAfter < 0 || s.StalledAfter < 0 {
 		panic(fmt.Sprintf("lag: period %v, still after %v, stalled after %v: want them above 0", s.Period, s.StillAfter, s.StalledAfter))
 	}
 	return s
+}
+
+// orAlways returns a function, or if that is nil, one that always has the same result.
+func orAlways[A, R any](f func(A) R, result R) func(A) R {
+	if f == nil {
+		return func(A) R { return result }
+	}
+	return f
 }

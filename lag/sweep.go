@@ -16,6 +16,17 @@ type Sweep struct {
 	// as unreadable, and the offsets of groups on them are unknown.
 	Hidden []string
 
+	// LogAccess says whether Kafka lets the txnlog collector read __transaction_state.
+	LogAccess LogAccess
+	// LogCoverage says whose records are among Sample.TransactionRecords.
+	LogCoverage LogCoverage
+
+	// Intents are the transactional IDs with IntentPrefix that have not committed, as of the last
+	// listing of the census or the scope.
+	Intents []string
+	// ListedIDs are the transactional IDs in that listing. It is empty without one.
+	ListedIDs IDSet
+
 	// Audit is the latest finished audit, or nil. It has its own timestamp.
 	Audit *Audit
 

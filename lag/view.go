@@ -29,9 +29,6 @@ type View struct {
 	TransactionalIDs Optional[[]IDCount]
 	Completing       []Completion
 
-	// Intents and ListedIDs come from the sample.
-	Intents   []string
-	ListedIDs IDSet
 	// EndedHangs are the hanging transactions with undelivered records, and others that got a marker
 	// recently. A sweep leaves the list empty; the exporter fills the list after reading the logs.
 	EndedHangs []EndedHang
@@ -43,10 +40,6 @@ type View struct {
 	// TransactionLog summarizes the new records of __transaction_state, or is nil if
 	// there are none. Each record appears in exactly one view.
 	TransactionLog *TransactionLog
-	// LogAccess says whether Kafka lets the txnlog collector read that topic.
-	LogAccess LogAccess
-	// LogCoverage is that of the sample.
-	LogCoverage LogCoverage
 	// PastLog covers the hour before the first view. A sweep leaves it empty, and the exporter sets it.
 	PastLog PastLog
 
@@ -122,14 +115,30 @@ func (v *View) HidesTransactionLog() bool {
 	return v.LogAccess == LogAbsent && len(v.TransactionalIDs.value) > 0
 }
 
-// PartitionsRead counts the partitions whose last stable offset the sweep read.
-func (v *View) PartitionsRead() int {
-	n := 0
+// AllPartitions yields each partition with its topic.
+func (v *View) AllPartitions(yield func(*TopicView, *PartitionView) bool) {
 	for i := range v.Topics {
 		for j := range v.Topics[i].Partitions {
-			if v.Topics[i].Partitions[j].LastStable.IsKnown() {
-				n++
+			if !yield(&v.Topics[i], &v.Topics[i].Partitions[j]) {
+				return
 			}
+		}
+	}
+}
+
+// PartitionCount counts the partitions of all topics.
+func (v *View) PartitionCount() (n int) {
+	for i := range v.Topics {
+		n += len(v.Topics[i].Partitions)
+	}
+	return n
+}
+
+// PartitionsRead counts the partitions whose last stable offset the sweep read.
+func (v *View) PartitionsRead() (n int) {
+	for _, p := range v.AllPartitions {
+		if p.LastStable.IsKnown() {
+			n++
 		}
 	}
 	return n

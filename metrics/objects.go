@@ -98,11 +98,7 @@ func (o *objects) reserve(view *lag.View) {
 	if o.rollup.compact {
 		return
 	}
-	partitions := 0
-	for i := range view.Topics {
-		partitions += len(view.Topics[i].Partitions)
-	}
-	o.partitions = slices.Grow(o.partitions, partitions)
+	o.partitions = slices.Grow(o.partitions, view.PartitionCount())
 }
 
 // countCut records how many series of a metric exceed its limit, if any do.

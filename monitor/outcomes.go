@@ -77,11 +77,9 @@ func (m *Monitor) proofs(topic string, partition int32) iter.Seq[[]byte] {
 // attachedEvidence returns the evidence that the blockers of a view carry.
 func attachedEvidence(view *lag.View) map[*lag.Blocker]lag.Evidence {
 	found := make(map[*lag.Blocker]lag.Evidence)
-	for _, topic := range view.Topics {
-		for i := range topic.Partitions {
-			if b := topic.Partitions[i].Blocker; b != nil && b.Evidence != nil {
-				found[b] = *b.Evidence
-			}
+	for _, p := range view.AllPartitions {
+		if b := p.Blocker; b != nil && b.Evidence != nil {
+			found[b] = *b.Evidence
 		}
 	}
 	return found

@@ -63,11 +63,9 @@ func (r *reports) recordApplications(view *lag.View) {
 			r.applications[name] = view.Ended
 		}
 	}
-	for _, topic := range view.Topics {
-		for i := range topic.Partitions {
-			if name := topic.Partitions[i].Application; name != "" {
-				r.applications[name] = view.Ended
-			}
+	for _, p := range view.AllPartitions {
+		if name := p.Application; name != "" {
+			r.applications[name] = view.Ended
 		}
 	}
 }

@@ -31,11 +31,7 @@ func (l *scopeLog) observe(logger zerolog.Logger, view *lag.View) {
 	}
 	if l.logged == nil || !slices.Equal(lines, l.logged) {
 		l.logged = lines
-		partitions := 0
-		for _, t := range view.Topics {
-			partitions += len(t.Partitions)
-		}
-		logger.Info().Int("partitions", partitions).Strs("watching", lines[:min(len(lines), maxLoggedWatches)]).Msg("scope changed")
+		logger.Info().Int("partitions", view.PartitionCount()).Strs("watching", lines[:min(len(lines), maxLoggedWatches)]).Msg("scope changed")
 	}
 	switch {
 	case len(view.Unmatched) == 0 && !view.Complete(): // unknown

@@ -47,11 +47,7 @@ func (l *sweepLog) observe(view *lag.View) {
 		}
 		l.logger.Warn().Strs("missed", missed).Int("misses", len(view.Missed)).Msg("sweep incomplete")
 	default:
-		partitions := 0
-		for _, t := range view.Topics {
-			partitions += len(t.Partitions)
-		}
-		l.logger.Info().Int("topics", len(view.Topics)).Int("partitions", partitions).Int("groups", len(view.Groups)).
+		l.logger.Info().Int("topics", len(view.Topics)).Int("partitions", view.PartitionCount()).Int("groups", len(view.Groups)).
 			Stringer("took", view.Ended.Sub(view.Started).Round(time.Millisecond)).Msg("sweep complete")
 	}
 }

@@ -45,11 +45,7 @@ func (f *Facts) topicsInSweep() Answer {
 
 // readsOffsets requires that the sweep has read every partition that it should.
 func (f *Facts) readsOffsets() gap {
-	partitions := 0
-	for i := range f.View.Topics {
-		partitions += len(f.View.Topics[i].Partitions)
-	}
-	switch unread := partitions - f.View.PartitionsRead(); {
+	switch unread := f.View.PartitionCount() - f.View.PartitionsRead(); {
 	case len(f.WatchedTopics()) == 0 && f.Config.Scope.TransactionalIDs != nil:
 		return lack(Unknown, "the scope has seen no open transaction yet", "Pass --exporter to ask an exporter that has run for a while.")
 	case len(f.WatchedTopics()) == 0:

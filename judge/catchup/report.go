@@ -102,17 +102,10 @@ func (r *Report) Lines() (lines []string) {
 func (f finding) report() Partition {
 	p := Partition{
 		Topic: f.topic, Partition: f.partition.Number, Status: f.cause.status(),
-		Committed: ifKnown(f.row.Committed), Required: ifKnown(f.required),
+		Committed: f.row.Committed.Pointer(), Required: f.required.Pointer(),
 	}
 	if b := f.partition.Blocker; b != nil && f.cause == blocked {
 		p.TransactionalID, p.Verdict = b.TransactionalID, b.Verdict
 	}
 	return p
-}
-
-func ifKnown[T lag.Int](o lag.OptionalInt[T]) *T {
-	if value, known := o.Get(); known {
-		return &value
-	}
-	return nil
 }

@@ -32,7 +32,7 @@ type summary struct {
 func (s summary) describe() Group {
 	g := Group{Group: s.name, Topics: append([]string{}, s.topics...)}
 	if s.group != nil {
-		g.Members = ifKnown(s.group.Members)
+		g.Members = s.group.Members.Pointer()
 	}
 	return g
 }

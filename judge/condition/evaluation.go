@@ -109,12 +109,9 @@ func (s *evaluation) put(c Condition) *Condition {
 // partitionsBelowHWM yields the partitions whose LSO is below the HWM.
 func (s *evaluation) partitionsBelowHWM() iter.Seq2[Subject, *lag.PartitionView] {
 	return func(yield func(Subject, *lag.PartitionView) bool) {
-		for i := range s.Topics {
-			t := &s.Topics[i]
-			for j := range t.Partitions {
-				if p := &t.Partitions[j]; p.Below && !yield(OfPartition(t.Name, p.Number), p) {
-					return
-				}
+		for t, p := range s.AllPartitions {
+			if p.Below && !yield(OfPartition(t.Name, p.Number), p) {
+				return
 			}
 		}
 	}

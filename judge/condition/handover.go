@@ -154,22 +154,19 @@ type learnedApplication struct {
 // its transactions are neither late nor at risk of timing out.
 func (s *evaluation) limitApplications(learned map[string]*learnedApplication) {
 	usual := make(map[string]time.Duration)
-	for i := range s.Topics {
-		for j := range s.Topics[i].Partitions {
-			p := &s.Topics[i].Partitions[j]
-			name := p.HolderName()
-			application := learned[name]
-			if application == nil && p.UsualTransaction.IsKnown() {
-				application = &learnedApplication{extended: make(map[handover.Prefix]bool)}
-				learned[name] = application
-			}
-			if application == nil || p.DurationDeclared {
-				continue
-			}
-			usual[name] = p.UsualTransaction.OrZero()
-			if b := p.Blocker; b != nil && b.Timeout.IsKnown() {
-				application.timeout = b.Timeout.OrZero()
-			}
+	for _, p := range s.AllPartitions {
+		name := p.HolderName()
+		application := learned[name]
+		if application == nil && p.UsualTransaction.IsKnown() {
+			application = &learnedApplication{extended: make(map[handover.Prefix]bool)}
+			learned[name] = application
+		}
+		if application == nil || p.DurationDeclared {
+			continue
+		}
+		usual[name] = p.UsualTransaction.OrZero()
+		if b := p.Blocker; b != nil && b.Timeout.IsKnown() {
+			application.timeout = b.Timeout.OrZero()
 		}
 	}
 	for name, application := range learned {

@@ -48,12 +48,9 @@ func (m *stallTracker) find(s *evaluation) {
 		topicGone := idle > memory && s.Topic(at.Topic) == nil
 		return idle > cadence.Remembered || topicGone
 	})
-	for i := range s.Topics {
-		t := &s.Topics[i]
-		for j := range t.Partitions {
-			if p := &t.Partitions[j]; p.Below && !t.Leftover {
-				m.judge(s, t, p)
-			}
+	for t, p := range s.AllPartitions {
+		if p.Below && !t.Leftover {
+			m.judge(s, t, p)
 		}
 	}
 }

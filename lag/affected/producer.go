@@ -218,10 +218,8 @@ func (w *writer) setDeadline(id string, deadline time.Time, timeout time.Duratio
 // transactions stall or fail. Other producers may simply avoid the impaired partitions of their topics.
 func (t *Tracker) findWaitingProducers(view *lag.View) {
 	if len(t.outages.Impaired()) > 0 {
-		for i := range view.Topics {
-			for j := range view.Topics[i].Partitions {
-				t.observeStalledProducer(view.Topics[i].Name, &view.Topics[i].Partitions[j])
-			}
+		for topic, p := range view.AllPartitions {
+			t.observeStalledProducer(topic.Name, p)
 		}
 	}
 	for e := range view.EndedTransactions {

@@ -65,11 +65,9 @@ func (t *Tracker) noteGrowth(view *lag.View, s *lag.Sample) {
 	if !t.outages.Outdated() {
 		return
 	}
-	for i, topic := range view.Topics {
-		for j := range topic.Partitions {
-			if after, grew := t.stalls.GrewAfter(&s.Topics[i], &topic.Partitions[j]); grew {
-				t.outages.Written(outage.Key{Topic: topic.Name, Partition: topic.Partitions[j].Number}, after)
-			}
+	for topic, p := range view.AllPartitions {
+		if after, grew := t.stalls.GrewAfter(s.Topic(topic.Name), p); grew {
+			t.outages.Written(outage.Key{Topic: topic.Name, Partition: p.Number}, after)
 		}
 	}
 }

@@ -3,7 +3,6 @@
 package coordinator
 
 import (
-	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -27,7 +26,5 @@ func New() *Tracker {
 // Observe fills in the view's transactional IDs and its transaction log.
 func (t *Tracker) Observe(view *lag.View, s *lag.Sample) {
 	t.observeCensus(view, s.Census)
-	view.Intents, view.ListedIDs = slices.Clone(s.Intents), s.ListedIDs
-	view.LogAccess, view.LogCoverage = s.LogAccess, s.LogCoverage
 	t.observeLog(view, s.TransactionRecords)
 }

@@ -41,7 +41,7 @@ func (t *Tracker) classify(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.G
 	v.Ephemeral, v.SeemsEmpty, v.QuietFor = m.lifespan != lasting, m.seen.SeemsEmpty, m.seen.Quiet
 	v.CommitsLastRecord, v.ReadUncommitted = m.shift > 0, t.readsUncommitted(g)
 	v.IsolationAssumed = g.ShareIsolationDenied && !t.settings.ReadUncommitted(g.Name)
-	v.ReadsPartially = v.Empty() && policy.ReadsPartially != nil && policy.ReadsPartially(g.Name)
+	v.ReadsPartially = v.Empty() && policy.ReadsPartially(g.Name)
 	if v.Empty() {
 		v.EmptyFor = s.Ended.Sub(m.seen.Emptied)
 	}

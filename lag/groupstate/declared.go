@@ -13,11 +13,11 @@ import (
 // expect sets the group's rhythm, and its expectation on each topic.
 func (c *classifier) expect(v *lag.GroupView) {
 	settings := c.tracker.settings
-	switch declared, fixed := settings.Policy.CommitInterval(v.Name), settings.Policy.FixedStillAfter; {
+	switch declared := settings.Policy.CommitInterval(v.Name); {
 	case declared > 0:
 		v.Familiarity, v.Rhythm.Declared, v.CommitInterval = lag.Declared, true, lag.KnownInt(declared)
 		c.overall = lag.Expectation{Usual: declared, LateAfter: cadence.LateAfter(settings.StillAfter, declared), Basis: lag.BasisConfigured}
-	case fixed != nil && fixed(v.Name):
+	case settings.Policy.FixedStillAfter(v.Name):
 		v.Familiarity, v.CommitInterval = lag.Declared, c.guesser.CommitInterval()
 		c.overall = lag.Expectation{LateAfter: settings.StillAfter, Basis: lag.BasisConfigured}
 	default:

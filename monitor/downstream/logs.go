@@ -95,11 +95,9 @@ func consumed(cluster *logread.Cluster, view *lag.View) (all []logread.TopicPart
 // ends returns the high watermarks of a view.
 func ends(view *lag.View) map[logread.TopicPartition]lag.Offset {
 	all := make(map[logread.TopicPartition]lag.Offset)
-	for _, t := range view.Topics {
-		for i := range t.Partitions {
-			if end, known := t.Partitions[i].HighWatermark.Get(); known {
-				all[logread.TopicPartition{Topic: t.Name, Number: t.Partitions[i].Number}] = end
-			}
+	for t, p := range view.AllPartitions {
+		if end, known := p.HighWatermark.Get(); known {
+			all[logread.TopicPartition{Topic: t.Name, Number: p.Number}] = end
 		}
 	}
 	return all

@@ -244,23 +244,21 @@ func hangsIn(tp logread.TopicPartition, examined []*Open, now time.Time) (hangs 
 // those that share their partition with other open transactions.
 func candidates(view *lag.View) (examined, younger, crowded []Blocked) {
 	var ongoing []Blocked
-	for _, topic := range view.Topics {
-		for i := range topic.Partitions {
-			b := Blocked{Partition: logread.TopicPartition{Topic: topic.Name, Number: topic.Partitions[i].Number}, Blocker: topic.Partitions[i].Blocker}
-			if b.Blocker == nil {
-				continue
-			}
-			switch {
-			case !b.Located():
-			case b.Verdict.NeedsRepair():
-				examined = append(examined, b)
-			case b.MayRun():
-				b.Unwatched = Unwatched(view, b.Blocker)
-				ongoing = append(ongoing, b)
-			}
-			if b.crowded() {
-				crowded = append(crowded, b)
-			}
+	for topic, p := range view.AllPartitions {
+		b := Blocked{Partition: logread.TopicPartition{Topic: topic.Name, Number: p.Number}, Blocker: p.Blocker}
+		if b.Blocker == nil {
+			continue
+		}
+		switch {
+		case !b.Located():
+		case b.Verdict.NeedsRepair():
+			examined = append(examined, b)
+		case b.MayRun():
+			b.Unwatched = Unwatched(view, b.Blocker)
+			ongoing = append(ongoing, b)
+		}
+		if b.crowded() {
+			crowded = append(crowded, b)
 		}
 	}
 	slices.SortStableFunc(ongoing, func(a, b Blocked) int { return cmp.Compare(b.Age, a.Age) })

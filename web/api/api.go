@@ -41,13 +41,6 @@ func (s Snapshot) Status() Status {
 	return Status{s.Report.Status, s.Report.Summary, s.Report.At, &s.Report.Cluster}
 }
 
-func pointer[T lag.Int](o lag.OptionalInt[T]) *T {
-	if v, known := o.Get(); known {
-		return &v
-	}
-	return nil
-}
-
 func seconds(o lag.OptionalInt[time.Duration]) *float64 {
 	if d, known := o.Get(); known {
 		return new(d.Seconds())

@@ -82,9 +82,9 @@ func (s Snapshot) groups(q Query, selected func(group, topic string) bool) (*Pag
 			f := forecasts[history.Key{Group: g.Name, Topic: t.Topic}]
 			if selected(g.Name, t.Topic) && (q.finds(g.Name, t.Topic, t.State.String()) || q.finds(printedState(states(), g.Name, &t, f))) {
 				items = append(items, Group{
-					Group: g.Name, Topic: t.Topic, State: t.State, Members: pointer(g.Members), LSOLag: pointer(t.LSOLag), HWMLag: pointer(t.HWMLag),
+					Group: g.Name, Topic: t.Topic, State: t.State, Members: g.Members.Pointer(), LSOLag: t.LSOLag.Pointer(), HWMLag: t.HWMLag.Pointer(),
 					LSOLagSeconds: seconds(t.LSOLagFor), HWMLagSeconds: seconds(t.HWMLagFor), CommitInterval: seconds(g.CommitInterval), Declared: g.Rhythm.Declared,
-					Backlog: pointer(forecast.Backlog(s.View, &g, &t)), CatchUp: f.CatchUpSeconds,
+					Backlog: forecast.Backlog(s.View, &g, &t).Pointer(), CatchUp: f.CatchUpSeconds,
 					RetentionHeadroom: f.RetentionHeadroomSeconds, NoHeadroom: f.NoHeadroom, SizeHeadroom: f.SizeHeadroomSeconds,
 				})
 			}

@@ -79,28 +79,26 @@ func (s Snapshot) Partitions(q Query) (*Page[Partition], error) {
 	readers := s.readers()
 	selected := s.selectedPartitions(readers)
 	var items []Partition
-	for _, t := range s.View.Topics {
-		for _, p := range t.Partitions {
-			r, read := readers[incident.Partition{Topic: t.Name, Partition: p.Number}]
-			holder := holderOf(&p)
-			if !selected(t.Name, &p) || !q.finds(partitionName(t.Name, &p.Number), holder) {
-				continue
-			}
-			item := Partition{
-				Topic: t.Name, Partition: p.Number, Transaction: holder,
-				LogStart: pointer(p.LogStart), LastStable: pointer(p.LastStable), HighWatermark: pointer(p.HighWatermark), LogEnd: pointer(p.LogEnd),
-			}
-			if p.Blocker != nil {
-				item.TransactionalID = p.Blocker.TransactionalID
-			}
-			if p.LastStable.IsKnown() {
-				item.StalledSeconds = new(p.StalledFor.Seconds())
-			}
-			if read {
-				item.Group, item.State, item.Committed, item.HWMLag = r.group, r.State, pointer(r.Committed), pointer(r.HWMLag)
-			}
-			items = append(items, item)
+	for t, p := range s.View.AllPartitions {
+		r, read := readers[incident.Partition{Topic: t.Name, Partition: p.Number}]
+		holder := holderOf(p)
+		if !selected(t.Name, p) || !q.finds(partitionName(t.Name, &p.Number), holder) {
+			continue
 		}
+		item := Partition{
+			Topic: t.Name, Partition: p.Number, Transaction: holder,
+			LogStart: p.LogStart.Pointer(), LastStable: p.LastStable.Pointer(), HighWatermark: p.HighWatermark.Pointer(), LogEnd: p.LogEnd.Pointer(),
+		}
+		if p.Blocker != nil {
+			item.TransactionalID = p.Blocker.TransactionalID
+		}
+		if p.LastStable.IsKnown() {
+			item.StalledSeconds = new(p.StalledFor.Seconds())
+		}
+		if read {
+			item.Group, item.State, item.Committed, item.HWMLag = r.group, r.State, r.Committed.Pointer(), r.HWMLag.Pointer()
+		}
+		items = append(items, item)
 	}
 	slices.SortStableFunc(items, func(a, b Partition) int {
 		return cmp.Or(partitionOrders["stalled_seconds"](b, a), cmp.Compare(urgency[b.State], urgency[a.State]))
@@ -131,7 +129,7 @@ func (r reader) outranks(other reader) bool {
 	if r.named != other.named {
 		return r.named
 	}
-	return byKnown(func(r reader) *lag.Count { return pointer(r.HWMLag) })(r, other) > 0
+	return byKnown(func(r reader) *lag.Count { return r.HWMLag.Pointer() })(r, other) > 0
 }
 
 // readers returns a group for each partition: a named one, or else the one that is furthest behind.

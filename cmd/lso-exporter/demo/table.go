@@ -64,27 +64,24 @@ type cell struct {
 
 func partitionRows(v *lag.View) []row {
 	var rows []row
-	for _, topic := range v.Topics {
-		for i := range topic.Partitions {
-			p := &topic.Partitions[i]
-			if topic.Internal && p.StalledFor == 0 && p.Leader != lag.NoBroker {
-				continue
-			}
-			text, state := partitionState(p)
-			var incident string
-			if p.Leader == lag.NoBroker || !p.LastStable.IsKnown() || p.Blocker != nil {
-				incident = state
-			}
-			rows = append(rows, row{
-				name: fmt.Sprintf("%s-%d", topic.Name, p.Number), state: state, incident: incident,
-				cells: []cell{
-					{"START", number(p.LogStart), true}, {"LSO", number(p.LastStable), false},
-					{"HWM", number(p.HighWatermark), false}, {"LEO", number(p.LogEnd), true},
-					{"UNSTABLE", number(p.Unstable()), false}, {"UNREPLICATED", number(p.Unreplicated()), true},
-					{"STATE", text, false},
-				},
-			})
+	for topic, p := range v.AllPartitions {
+		if topic.Internal && p.StalledFor == 0 && p.Leader != lag.NoBroker {
+			continue
 		}
+		text, state := partitionState(p)
+		var incident string
+		if p.Leader == lag.NoBroker || !p.LastStable.IsKnown() || p.Blocker != nil {
+			incident = state
+		}
+		rows = append(rows, row{
+			name: fmt.Sprintf("%s-%d", topic.Name, p.Number), state: state, incident: incident,
+			cells: []cell{
+				{"START", number(p.LogStart), true}, {"LSO", number(p.LastStable), false},
+				{"HWM", number(p.HighWatermark), false}, {"LEO", number(p.LogEnd), true},
+				{"UNSTABLE", number(p.Unstable()), false}, {"UNREPLICATED", number(p.Unreplicated()), true},
+				{"STATE", text, false},
+			},
+		})
 	}
 	return rows
 }
