@@ -85,17 +85,12 @@ func (t *Transaction) Partitions(yield func(TopicPartition) bool) {
 	}
 }
 
-// lists reports whether the transaction includes a partition.
-func (t *Transaction) lists(topic string, partition int32) bool {
-	return slices.ContainsFunc(t.Topics, func(l TopicPartitions) bool {
-		return l.Topic == topic && slices.Contains(l.Partitions, partition)
-	})
-}
-
 // Tracks reports whether the coordinator will still write a marker to a partition, or
 // may just have done so.
 func (t *Transaction) Tracks(topic string, partition int32) bool {
-	listed := t.lists(topic, partition)
+	listed := slices.ContainsFunc(t.Topics, func(l TopicPartitions) bool {
+		return l.Topic == topic && slices.Contains(l.Partitions, partition)
+	})
 	if t.State.Preparing() {
 		return listed || t.Empty() // the coordinator removes each partition once it has its marker
 	}

@@ -62,16 +62,17 @@ func (t *Tracker) observeGroup(view *lag.View, g *lag.Group, memory *blocks[lag.
 		commits := &g.Commits[i]
 		topic := view.Topic(commits.Topic)
 		if topic == nil {
-			addOrphans(&v, len(commits.Partitions))
+			tally.orphans += lag.Count(len(commits.Partitions))
 			continue
 		}
-		rows := t.observeCommits(&v, topic, commits, memory.take(len(commits.Partitions)))
+		rows := t.observeCommits(g.Name, topic, commits, memory.take(len(commits.Partitions)))
+		tally.orphans += lag.Count(len(commits.Partitions) - len(rows))
 		tally.add(topic, rows)
 		if len(rows) > 0 {
 			v.Topics = append(slices.Grow(v.Topics, len(g.Commits)-i), lag.TopicSums(commits.Topic, rows))
 		}
 	}
-	addOrphans(&v, 0)
+	v.Orphans = lag.KnownInt(tally.orphans)
 	tally.addAssigned(view, g)
 	if tally.certain {
 		v.Uncommitted = lag.KnownInt(tally.uncommitted)
@@ -80,24 +81,18 @@ func (t *Tracker) observeGroup(view *lag.View, g *lag.Group, memory *blocks[lag.
 	return v
 }
 
-// addOrphans counts n committed offsets on partitions that do not exist.
-func addOrphans(g *lag.GroupView, n int) {
-	g.Orphans = lag.KnownInt(g.Orphans.OrZero() + lag.Count(n))
-}
-
 // observeCommits appends one row per committed offset on a topic. Offsets on partitions
-// that do not exist count as orphans instead, unless the topic is Unreadable.
-func (t *Tracker) observeCommits(g *lag.GroupView, topic *lag.TopicView, commits *lag.TopicCommits, rows []lag.GroupPartitionView) []lag.GroupPartitionView {
+// that do not exist get no row, unless the topic is Unreadable.
+func (t *Tracker) observeCommits(group string, topic *lag.TopicView, commits *lag.TopicCommits, rows []lag.GroupPartitionView) []lag.GroupPartitionView {
 	for _, c := range commits.Partitions {
 		p := topic.Partition(c.Partition)
 		if p == nil && !topic.Unreadable {
-			addOrphans(g, 1)
 			continue
 		}
 		row := lag.GroupPartitionView{Partition: c.Partition, Committed: c.Offset}
 		if committed, ok := c.Offset.Get(); ok && p != nil {
 			setLags(&row, committed, p)
-			t.markAhead(&row, groupPartition{g.Name, topic.Name, c.Partition}, committed, p.HighWatermark)
+			t.markAhead(&row, groupPartition{group, topic.Name, c.Partition}, committed, p.HighWatermark)
 		}
 		rows = append(rows, row)
 	}
@@ -138,10 +133,10 @@ func (t *Tracker) markAhead(r *lag.GroupPartitionView, key groupPartition, commi
 	}
 }
 
-// commitTally counts a group's partitions without a committed offset.
+// commitTally counts a group's partitions without a committed offset, and its offsets without a partition.
 type commitTally struct {
-	uncommitted lag.Count
-	certain     bool // no part of the count is unknown
+	uncommitted, orphans lag.Count
+	certain              bool // no part of uncommitted is unknown
 }
 
 // add counts the topic's partitions that have no row. An unreadable committed offset

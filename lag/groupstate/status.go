@@ -53,7 +53,7 @@ func (s *Status) Inputs(yield func(Input) bool) {
 	for _, topic := range s.topics {
 		for i := 0; i < len(topic.partitions) && !topic.readership.Left(); i++ {
 			m := &topic.partitions[i]
-			in := Input{Key: outage.Key{Topic: topic.topic, Partition: m.partition}, HasBacklog: m.unread && m.end-m.committed > 1, TopicMoved: topic.moved}
+			in := Input{Topic: topic.topic, Partition: m.partition, HasBacklog: m.unread && m.end-m.committed > 1, TopicMoved: topic.moved}
 			if m.beforeCommit != nil {
 				in.CommittedAfter = *m.beforeCommit
 			}

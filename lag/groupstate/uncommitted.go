@@ -218,10 +218,7 @@ func (c *classifier) shouldRead(t *lag.GroupTopicView, row *lag.GroupPartitionVi
 
 // hasReader reports whether a member, or a job without members, may be reading a topic now.
 func (c *classifier) hasReader(t *lag.GroupTopicView) bool {
-	if t.Left {
-		return false
-	}
-	return c.group.Members.OrZero() > 0 || c.selfAssigned
+	return !t.Left && (c.group.Members.OrZero() > 0 || c.selfAssigned)
 }
 
 // baseline returns the state of a partition without a committed offset, updated for

@@ -257,12 +257,7 @@ func (g *Guesser) declarationAllows(n *newcomer) bool {
 
 // commitsOnTopicsOf reports whether the group has committed offsets on every topic that another group read.
 func (m *Group) commitsOnTopicsOf(other *Group) bool {
-	for _, t := range other.topics {
-		if !t.left && !m.commitsOn(t.name) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(other.topics, func(t *Topic) bool { return !t.left && !m.commitsOn(t.name) })
 }
 
 // stoppedTooLong reports whether the group's commit has been late for Policy.GroupStopped, in one stop or a crash

@@ -132,6 +132,3 @@ type fetched struct {
 	// readableFrom is the first offset that may hold a committed record, or 0.
 	readableFrom lag.Offset
 }
-
-// dependsOnPosition reports whether something was found that holds only until the next commit.
-func (f *fetched) dependsOnPosition() bool { return f.emptyUntil != 0 || f.readableFrom != 0 }

@@ -25,7 +25,7 @@ func (l *Lag) AfterCommit() {
 
 // ForgetEmptyRange forgets which offsets just after the group's position hold no record.
 func (l *Lag) ForgetEmptyRange() {
-	if f := l.fetches; f != nil && f.dependsOnPosition() {
+	if f := l.fetches; f != nil && (f.emptyUntil != 0 || f.readableFrom != 0) {
 		l.fetches = &fetched{fetchTracker: f.fetchTracker}
 	}
 }
