@@ -1,6 +1,9 @@
 package lag
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // TransactionRecord is one record of __transaction_state: a state change of a
 // transactional ID.
@@ -98,3 +101,52 @@ func (r *TransactionRecord) Result() TransactionResult {
 	}
 	return Aborted
 }
+
+// LogCoverage says whose transactions a sweep has read from the transaction log. The zero value lacks nothing.
+type LogCoverage struct {
+	// Unread has an element for each partition of __transaction_state, which is true if the sweep has not
+	// reached the end of that partition. If the partitions are unknown, one element stands for all.
+	Unread []bool
+	// Applications is known if a filter on topics limits the log to those that write to the selected topics.
+	// It is sorted.
+	Applications Optional[[]string]
+}
+
+// Lacks reports whether a transactional ID may have records that no sweep has read yet.
+func (c LogCoverage) Lacks(transactionalID string) bool {
+	return len(c.Unread) > 0 && c.Unread[CoordinatorPartition(transactionalID, len(c.Unread))]
+}
+
+// Omits reports whether a filter on topics leaves out an application.
+func (c LogCoverage) Omits(application string) bool {
+	applications, limited := c.Applications.Get()
+	_, writes := slices.BinarySearch(applications, application)
+	return limited && !writes
+}
+
+// PastLog is what an exporter has found in the part of the transaction log that precedes its start. None of
+// it is counted in a metric.
+type PastLog struct {
+	State PastLogState
+	// TimedOut has the last timeout of some applications. Each appears in exactly one view.
+	TimedOut []EndedTransaction
+	// PendingTopics have aborted transactions that are still being examined.
+	PendingTopics []string
+	// Shortfall says what the exporter could not read or examine, or is empty.
+	Shortfall string
+}
+
+// PastLogState is how far an exporter has got with a PastLog.
+type PastLogState int
+
+// The states.
+const (
+	// PastLogUnread: the exporter does not read the transaction log, or has not been able to yet.
+	PastLogUnread PastLogState = iota
+	// PastLogReading: a partition of the transaction log is being read, or will be tried again.
+	PastLogReading
+	// PastLogRead: the timeouts are known. The aborts are not examined, because transactions.outcomes is off.
+	PastLogRead
+	// PastLogExamined: the aborts are examined too, except for those of PendingTopics.
+	PastLogExamined
+)

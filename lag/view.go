@@ -198,3 +198,8 @@ func Later(a, b time.Time) time.Time {
 	}
 	return a
 }
+
+// Group returns a group of the view, or nil.
+func (v *View) Group(name string) *GroupView {
+	return sorted.Find(v.Groups, name, func(g *GroupView) string { return g.Name })
+}
