@@ -176,11 +176,8 @@ func (k applicationKind) usage() string {
 }
 
 func (k applicationKind) parse(words []string) (Action, error) {
-	args, err := parseArguments(words, append([]string{"batch", "crash", "pause"}, k.options...)...)
+	args, err := parseArguments(words, exactly(len(k.words)), append([]string{"batch", "crash", "pause"}, k.options...)...)
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(len(k.words), len(k.words)); err != nil {
 		return nil, err
 	}
 	for i, word := range args.position {
@@ -348,11 +345,8 @@ func (p *Play) live(ctx context.Context, l *application.Life, s stop) (string, e
 var lifeSymbol = regexp.MustCompile(`^L\d+$`)
 
 func parseWake(words []string) (Action, error) {
-	args, err := parseArguments(words, "crash", "pause")
+	args, err := parseArguments(words, exactly(1), "crash", "pause")
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(1, 1); err != nil {
 		return nil, err
 	}
 	if !lifeSymbol.MatchString(args.position[0]) {

@@ -39,9 +39,17 @@ type arguments struct {
 	named    map[string]string
 }
 
-// parseArguments sorts words. known lists the options and clauses that the verb
-// has; a clause is written with a trailing space.
-func parseArguments(words []string, known ...string) (arguments, error) {
+// arity is how many positional words a verb takes. A negative maximum means no
+// limit.
+type arity struct{ minimum, maximum int }
+
+func exactly(n int) arity { return arity{n, n} }
+func atLeast(n int) arity { return arity{n, -1} }
+
+// parseArguments sorts words, and checks the number of positional ones. known
+// lists the options and clauses that the verb has; a clause is written with a
+// trailing space.
+func parseArguments(words []string, want arity, known ...string) (arguments, error) {
 	a := arguments{named: map[string]string{}}
 	for i := 0; i < len(words); i++ {
 		word := words[i]
@@ -65,16 +73,10 @@ func parseArguments(words []string, known ...string) (arguments, error) {
 		}
 		a.position = append(a.position, word)
 	}
-	return a, nil
-}
-
-// want checks the number of positional words: at least min, at most max if max
-// is not negative.
-func (a arguments) want(minimum, maximum int) error {
-	if n := len(a.position); n < minimum || maximum >= 0 && n > maximum {
-		return fmt.Errorf("wrong number of arguments: expected %d, got %d", minimum, n)
+	if n := len(a.position); n < want.minimum || want.maximum >= 0 && n > want.maximum {
+		return a, fmt.Errorf("wrong number of arguments: expected %d, got %d", want.minimum, n)
 	}
-	return nil
+	return a, nil
 }
 
 const versionOption = "version"

@@ -57,11 +57,8 @@ type groupQuestion func(ctx context.Context, p *Play, broker int32, name string,
 // parseGroupVerb returns a parser for a verb that takes only a group.
 func parseGroupVerb(do groupQuestion) func([]string) (Action, error) {
 	return func(words []string) (Action, error) {
-		args, err := parseArguments(words, versionOption)
+		args, err := parseArguments(words, exactly(1), versionOption)
 		if err != nil {
-			return nil, err
-		}
-		if err := args.want(1, 1); err != nil {
 			return nil, err
 		}
 		group, err := parseGroup(args.position[0])

@@ -46,11 +46,8 @@ type fetchQuery struct {
 const fetchBytes = 1 << 20
 
 func parseFetch(words []string) (Action, error) {
-	args, err := parseArguments(words, "at ", "maxBytes", versionOption)
+	args, err := parseArguments(words, exactly(2), "at ", "maxBytes", versionOption)
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(2, 2); err != nil {
 		return nil, err
 	}
 	q := fetchQuery{version: -1, committed: args.position[0] == "rc", maxBytes: fetchBytes, at: args.named["at"]}
@@ -148,11 +145,8 @@ func (p *Play) renderFetch(part kmsg.FetchResponseTopicPartition) (string, error
 }
 
 func parseConsume(words []string) (Action, error) {
-	args, err := parseArguments(words, "from ")
+	args, err := parseArguments(words, exactly(1), "from ")
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(1, 1); err != nil {
 		return nil, err
 	}
 	ref, err := parsePartition(args.position[0])

@@ -35,11 +35,8 @@ func groupVerbs() []Verb {
 }
 
 func parseOffsetCommit(words []string) (Action, error) {
-	args, err := parseArguments(words, "by ", versionOption)
+	args, err := parseArguments(words, exactly(3), "by ", versionOption)
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(3, 3); err != nil {
 		return nil, err
 	}
 	by, err := parseCommitter(args.named["by"])
@@ -117,11 +114,8 @@ func (c committer) of(p *Play) (string, int32) {
 }
 
 func parseTxnOffsetCommit(words []string) (Action, error) {
-	args, err := parseArguments(words, versionOption)
+	args, err := parseArguments(words, exactly(5), versionOption)
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(5, 5); err != nil {
 		return nil, err
 	}
 	c := txnOffsetCommit{}
@@ -182,11 +176,8 @@ func (c txnOffsetCommit) run(ctx context.Context, p *Play) (string, error) {
 }
 
 func parseOffsetFetch(words []string) (Action, error) {
-	args, err := parseArguments(words, "stable", versionOption)
+	args, err := parseArguments(words, atLeast(2), "stable", versionOption)
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(2, -1); err != nil {
 		return nil, err
 	}
 	group, err := parseGroup(args.position[0])

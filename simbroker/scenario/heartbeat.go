@@ -52,11 +52,8 @@ func parseBeat(words []string) (b beat, err error) {
 	if i := slices.Index(words, "owns"); i >= 0 {
 		b.owns, words = append([]string{}, words[i+1:]...), words[:i]
 	}
-	args, err := parseArguments(words, "instance", versionOption)
+	args, err := parseArguments(words, atLeast(3), "instance", versionOption)
 	if err != nil {
-		return b, err
-	}
-	if err := args.want(3, -1); err != nil {
 		return b, err
 	}
 	if b.memberOf, err = parseMember(args.position); err != nil {

@@ -49,11 +49,8 @@ type faultOrder struct {
 }
 
 func parseFaultOrder(words []string) (o faultOrder, err error) {
-	args, err := parseArguments(words, "at ", "apis", "error", "times", "delay", "unaware", "loading", "bytes", "every", "by")
+	args, err := parseArguments(words, atLeast(1), "at ", "apis", "error", "times", "delay", "unaware", "loading", "bytes", "every", "by")
 	if err != nil {
-		return o, err
-	}
-	if err := args.want(1, -1); err != nil {
 		return o, err
 	}
 	o = faultOrder{map[string]any{"fault": args.position[0]}, args.position[1:], args.named["at"]}

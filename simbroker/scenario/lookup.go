@@ -107,7 +107,7 @@ func parseFindCoordinator(words []string) (Action, error) {
 }
 
 func parseListGroups(words []string) (Action, error) {
-	args, err := parseArguments(words, "state", "type")
+	args, err := parseArguments(words, atLeast(0), "state", "type")
 	if err != nil {
 		return nil, err
 	}

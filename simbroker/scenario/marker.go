@@ -18,11 +18,8 @@ func markerVerbs() []Verb {
 }
 
 func parseWriteTxnMarkers(words []string) (Action, error) {
-	args, err := parseArguments(words, "ce ", versionOption)
+	args, err := parseArguments(words, exactly(2), "ce ", versionOption)
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(2, 2); err != nil {
 		return nil, err
 	}
 	batches, err := parseBatches(args.position[0])

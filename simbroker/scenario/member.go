@@ -84,7 +84,7 @@ const (
 )
 
 func parseJoinGroup(words []string) (Action, error) {
-	args, err := parseArguments(words, "type", versionOption)
+	args, err := parseArguments(words, atLeast(0), "type", versionOption)
 	if err != nil {
 		return nil, err
 	}

@@ -60,11 +60,8 @@ func parsePartitionVerb(words []string) (Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	args, err := parseArguments(words[1:], "at ")
+	args, err := parseArguments(words[1:], exactly(1), "at ")
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(1, 1); err != nil {
 		return nil, err
 	}
 	switch args.position[0] {
@@ -115,11 +112,8 @@ func (p *Play) leader(ctx context.Context, ref partitionRef) (string, error) {
 }
 
 func parseListOffsets(words []string) (Action, error) {
-	args, err := parseArguments(words, "at ", versionOption, "replica", "leaderEpoch")
+	args, err := parseArguments(words, atLeast(3), "at ", versionOption, "replica", "leaderEpoch")
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(3, -1); err != nil {
 		return nil, err
 	}
 	isolation, last := args.position[0], len(args.position)-1
@@ -277,11 +271,8 @@ func parseDeleteRecords(words []string) (Action, error) {
 }
 
 func parseDescribeProducers(words []string) (Action, error) {
-	args, err := parseArguments(words, "at ")
+	args, err := parseArguments(words, exactly(1), "at ")
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(1, 1); err != nil {
 		return nil, err
 	}
 	ref, err := parsePartition(args.position[0])

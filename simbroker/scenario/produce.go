@@ -79,7 +79,7 @@ func (t timestampRef) at(now time.Time) int64 {
 }
 
 func parseProduce(words []string) (Action, error) {
-	args, err := parseArguments(words, "as ", "at ", "acks", "timeout", "ts")
+	args, err := parseArguments(words, atLeast(0), "as ", "at ", "acks", "timeout", "ts")
 	if err != nil {
 		return nil, err
 	}

@@ -94,11 +94,8 @@ func parseSharing(words []string) (s sharing, err error) {
 }
 
 func parseShareFetch(words []string) (Action, error) {
-	args, err := parseArguments(words, "max")
+	args, err := parseArguments(words, exactly(4), "max")
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(4, 4); err != nil {
 		return nil, err
 	}
 	s, err := parseSharing(args.position)

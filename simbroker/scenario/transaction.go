@@ -82,11 +82,8 @@ func (p *Play) renderProducer(id int64, epoch int16) string {
 }
 
 func parseInitProducerID(words []string) (Action, error) {
-	args, err := parseArguments(words, "with ", "at ", "timeout", versionOption)
+	args, err := parseArguments(words, arity{1, 3}, "with ", "at ", "timeout", versionOption)
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(1, 3); err != nil {
 		return nil, err
 	}
 	id, err := parseID(args.position[0])
@@ -179,11 +176,8 @@ func idAndProducer(id, producer string) (string, producerRef, error) {
 }
 
 func parseAddPartitions(words []string) (Action, error) {
-	args, err := parseArguments(words, "at ", versionOption)
+	args, err := parseArguments(words, atLeast(3), "at ", versionOption)
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(3, -1); err != nil {
 		return nil, err
 	}
 	id, ref, err := idAndProducer(args.position[0], args.position[1])
@@ -260,11 +254,8 @@ func (p *Play) renderAddPartitions(ctx context.Context, resp *kmsg.AddPartitions
 }
 
 func parseAddOffsets(words []string) (Action, error) {
-	args, err := parseArguments(words, "at ", versionOption)
+	args, err := parseArguments(words, exactly(3), "at ", versionOption)
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(3, 3); err != nil {
 		return nil, err
 	}
 	id, ref, err := idAndProducer(args.position[0], args.position[1])
@@ -302,11 +293,8 @@ func parseAddOffsets(words []string) (Action, error) {
 }
 
 func parseEndTxn(words []string) (Action, error) {
-	args, err := parseArguments(words, "at ", versionOption)
+	args, err := parseArguments(words, exactly(3), "at ", versionOption)
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(3, 3); err != nil {
 		return nil, err
 	}
 	id, ref, err := idAndProducer(args.position[0], args.position[2])
@@ -346,11 +334,8 @@ func parseEndTxn(words []string) (Action, error) {
 }
 
 func parseDescribeTransactions(words []string) (Action, error) {
-	args, err := parseArguments(words, "at ")
+	args, err := parseArguments(words, exactly(1), "at ")
 	if err != nil {
-		return nil, err
-	}
-	if err := args.want(1, 1); err != nil {
 		return nil, err
 	}
 	id, err := parseID(args.position[0])
