@@ -116,13 +116,9 @@ func (p *Play) createACL(ctx context.Context, ref aclRef) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	broker, err := p.anyBroker()
-	if err != nil {
-		return "", err
-	}
 	req := kmsg.NewPtrCreateACLsRequest()
 	req.Version, req.Creations = p.version(req.Key(), -1), []kmsg.CreateACLsRequestCreation{creation}
-	resp, err := p.send(ctx, broker, req)
+	resp, err := p.sendToAny(ctx, req)
 	if err != nil {
 		return "", err
 	}
@@ -150,10 +146,6 @@ func (p *Play) deleteACL(ctx context.Context, ref aclRef) (string, error) {
 
 // deleteACLs deletes ACLs, one result each.
 func (p *Play) deleteACLs(ctx context.Context, creations ...kmsg.CreateACLsRequestCreation) ([]kmsg.DeleteACLsResponseResult, error) {
-	broker, err := p.anyBroker()
-	if err != nil {
-		return nil, err
-	}
 	req := kmsg.NewPtrDeleteACLsRequest()
 	req.Version = p.version(req.Key(), -1)
 	for i := range creations {
@@ -162,7 +154,7 @@ func (p *Play) deleteACLs(ctx context.Context, creations ...kmsg.CreateACLsReque
 		f.Principal, f.Host, f.Operation, f.PermissionType = &c.Principal, &c.Host, c.Operation, c.PermissionType
 		req.Filters = append(req.Filters, f)
 	}
-	resp, err := p.send(ctx, broker, req)
+	resp, err := p.sendToAny(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -183,10 +175,7 @@ func (p *Play) revokeAll(ctx context.Context) error {
 // awaitACL waits until every running broker has applied an ACL's creation or
 // deletion.
 func (p *Play) awaitACL(ctx context.Context, c kmsg.CreateACLsRequestCreation, present bool) error {
-	for _, broker := range p.brokers {
-		if p.silent[broker] != "" {
-			continue
-		}
+	for _, broker := range p.running() {
 		err := p.until(ctx, fmt.Sprintf("wait for an ACL at broker %d", broker), func() (bool, error) {
 			req := kmsg.NewPtrDescribeACLsRequest()
 			req.Version = p.version(req.Key(), -1)

@@ -77,10 +77,6 @@ func parseConfig(words []string) (Action, error) {
 }
 
 func (p *Play) alterConfig(ctx context.Context, kind kmsg.ConfigResourceType, name string, properties []Property, op kmsg.IncrementalAlterConfigOp) (code int16, message *string, err error) {
-	broker, err := p.anyBroker()
-	if err != nil {
-		return 0, nil, err
-	}
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.Version = p.version(req.Key(), -1)
 	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
@@ -94,7 +90,7 @@ func (p *Play) alterConfig(ctx context.Context, kind kmsg.ConfigResourceType, na
 		resource.Configs = append(resource.Configs, c)
 	}
 	req.Resources = append(req.Resources, resource)
-	resp, err := p.send(ctx, broker, req)
+	resp, err := p.sendToAny(ctx, req)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -140,10 +136,7 @@ func (p *Play) setForGroup(ctx context.Context, group string, properties []Prope
 
 // awaitConfig waits until each running broker shows a property's value.
 func (p *Play) awaitConfig(ctx context.Context, property Property, of func(broker int32) (kmsg.ConfigResourceType, string)) error {
-	for _, broker := range p.brokers {
-		if p.silent[broker] != "" {
-			continue
-		}
+	for _, broker := range p.running() {
 		err := p.until(ctx, fmt.Sprintf("set %s at broker %d", property.Name, broker), func() (bool, error) {
 			kind, name := of(broker)
 			value, err := p.configAt(ctx, broker, kind, name, property.Name)
@@ -199,10 +192,6 @@ func parseElectLeaders(words []string) (Action, error) {
 		if err != nil {
 			return "", err
 		}
-		broker, err := p.anyBroker()
-		if err != nil {
-			return "", err
-		}
 		req := kmsg.NewPtrElectLeadersRequest()
 		req.Version, req.TimeoutMillis = p.version(req.Key(), -1), 5000
 		if words[0] == "unclean" {
@@ -211,7 +200,7 @@ func parseElectLeaders(words []string) (Action, error) {
 		topic := kmsg.NewElectLeadersRequestTopic()
 		topic.Topic, topic.Partitions = log.topic, []int32{log.partition}
 		req.Topics = append(req.Topics, topic)
-		resp, err := p.send(ctx, broker, req)
+		resp, err := p.sendToAny(ctx, req)
 		if err != nil {
 			return "", err
 		}
@@ -284,10 +273,7 @@ func parseBroker(words []string) (Action, error) {
 			return "", err
 		}
 		said := ""
-		for _, from := range p.brokers {
-			if p.silent[from] != "" {
-				continue
-			}
+		for _, from := range p.running() {
 			meta, err := p.metadata(ctx, from)
 			if err != nil {
 				return "", err

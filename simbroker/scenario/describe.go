@@ -221,18 +221,14 @@ func parseOffsetDelete(words []string) (Action, error) {
 		if err != nil {
 			return "", err
 		}
-		broker, name, refusal, err := p.coordinator(ctx, group, "")
-		if err != nil || refusal != "" {
-			return refusal, err
-		}
 		req := kmsg.NewPtrOffsetDeleteRequest()
 		topic, part := kmsg.NewOffsetDeleteRequestTopic(), kmsg.NewOffsetDeleteRequestTopicPartition()
 		part.Partition = log.partition
 		topic.Topic, topic.Partitions = log.topic, append(topic.Partitions, part)
-		req.Group, req.Topics = name, append(req.Topics, topic)
-		resp, err := p.send(ctx, broker, req)
-		if err != nil {
-			return "", err
+		req.Topics = append(req.Topics, topic)
+		resp, refusal, err := p.sendToGroup(ctx, group, req, &req.Group)
+		if err != nil || refusal != "" {
+			return refusal, err
 		}
 		got := resp.(*kmsg.OffsetDeleteResponse)
 		if got.ErrorCode != 0 {

@@ -67,18 +67,13 @@ func parseOffsetCommit(words []string) (Action, error) {
 		if err != nil {
 			return "", err
 		}
-		broker, name, refusal, err := p.coordinator(ctx, group, "")
-		if err != nil || refusal != "" {
-			return refusal, err
-		}
-		req.Group = name
 		topic, part := kmsg.NewOffsetCommitRequestTopic(), kmsg.NewOffsetCommitRequestTopicPartition()
 		part.Partition, part.Offset = log.partition, offset
 		topic.Topic, topic.Partitions = log.topic, append(topic.Partitions, part)
 		req.Topics = append(req.Topics, topic)
-		resp, err := p.send(ctx, broker, req)
-		if err != nil {
-			return "", err
+		resp, refusal, err := p.sendToGroup(ctx, group, req, &req.Group)
+		if err != nil || refusal != "" {
+			return refusal, err
 		}
 		return renderError(resp.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode), nil
 	}, nil
@@ -159,18 +154,13 @@ func (c txnOffsetCommit) run(ctx context.Context, p *Play) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	broker, name, refusal, err := p.coordinator(ctx, c.group, "")
-	if err != nil || refusal != "" {
-		return refusal, err
-	}
-	req.Group = name
 	topic, part := kmsg.NewTxnOffsetCommitRequestTopic(), kmsg.NewTxnOffsetCommitRequestTopicPartition()
 	part.Partition, part.Offset = log.partition, c.offset
 	topic.Topic, topic.Partitions = log.topic, append(topic.Partitions, part)
 	req.Topics = append(req.Topics, topic)
-	resp, err := p.send(ctx, broker, req)
-	if err != nil {
-		return "", err
+	resp, refusal, err := p.sendToGroup(ctx, c.group, req, &req.Group)
+	if err != nil || refusal != "" {
+		return refusal, err
 	}
 	return renderError(resp.(*kmsg.TxnOffsetCommitResponse).Topics[0].Partitions[0].ErrorCode), nil
 }

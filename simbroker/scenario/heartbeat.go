@@ -126,14 +126,9 @@ func parseConsumerHeartbeat(words []string) (Action, error) {
 				req.Topics = append(req.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: id, Partitions: partitions})
 			}
 		}
-		broker, name, refusal, err := p.coordinator(ctx, b.group, "")
+		resp, refusal, err := p.sendToGroup(ctx, b.group, req, &req.Group)
 		if err != nil || refusal != "" {
 			return refusal, err
-		}
-		req.Group = name
-		resp, err := p.send(ctx, broker, req)
-		if err != nil {
-			return "", err
 		}
 		got := resp.(*kmsg.ConsumerGroupHeartbeatResponse)
 		if got.ErrorCode != 0 {
@@ -196,14 +191,9 @@ func parseShareHeartbeat(words []string) (Action, error) {
 		if err != nil {
 			return "", err
 		}
-		broker, name, refusal, err := p.coordinator(ctx, b.group, "")
+		resp, refusal, err := p.sendToGroup(ctx, b.group, req, &req.GroupID)
 		if err != nil || refusal != "" {
 			return refusal, err
-		}
-		req.GroupID = name
-		resp, err := p.send(ctx, broker, req)
-		if err != nil {
-			return "", err
 		}
 		got := resp.(*kmsg.ShareGroupHeartbeatResponse)
 		if got.ErrorCode != 0 {
@@ -245,14 +235,9 @@ func parseStreamsHeartbeat(words []string) (Action, error) {
 			topology.Subtopologies = append(topology.Subtopologies, sub)
 			req.Topology = &topology
 		}
-		broker, name, refusal, err := p.coordinator(ctx, b.group, "")
+		resp, refusal, err := p.sendToGroup(ctx, b.group, req, &req.Group)
 		if err != nil || refusal != "" {
 			return refusal, err
-		}
-		req.Group = name
-		resp, err := p.send(ctx, broker, req)
-		if err != nil {
-			return "", err
 		}
 		got := resp.(*kmsg.StreamsGroupHeartbeatResponse)
 		if got.ErrorCode != 0 {

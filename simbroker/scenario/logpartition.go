@@ -124,6 +124,19 @@ func (p *Play) coordinator(ctx context.Context, symbol, at string) (broker int32
 	return broker, name, refusal, err
 }
 
+// sendToGroup sends a request to the coordinator of a group such as G1. It first
+// stores the group's real name in groupField, which points into req. If there is
+// no coordinator, the refusal gives the reason.
+func (p *Play) sendToGroup(ctx context.Context, group string, req kmsg.Request, groupField *string) (resp kmsg.Response, refusal string, err error) {
+	broker, name, refusal, err := p.coordinator(ctx, group, "")
+	if err != nil || refusal != "" {
+		return nil, refusal, err
+	}
+	*groupField = name
+	resp, err = p.send(ctx, broker, req)
+	return resp, "", err
+}
+
 // findCoordinator finds the coordinator of a transactional ID or group,
 // regardless of the command's user.
 func (p *Play) findCoordinator(ctx context.Context, symbol, name string) (broker int32, code int16, err error) {
@@ -136,16 +149,12 @@ func (p *Play) findCoordinator(ctx context.Context, symbol, name string) (broker
 // requestCoordinator sends FindCoordinator for a transactional ID or group. This
 // makes the cluster create the internal topic.
 func (p *Play) requestCoordinator(ctx context.Context, symbol, name string) (broker int32, code int16, err error) {
-	from, err := p.anyBroker()
-	if err != nil {
-		return -1, 0, err
-	}
 	req := kmsg.NewPtrFindCoordinatorRequest()
 	req.Version, req.CoordinatorKey, req.CoordinatorKeys = p.version(req.Key(), -1), name, []string{name}
 	if symbol[0] == 'X' {
 		req.CoordinatorType = 1
 	}
-	resp, err := p.send(ctx, from, req)
+	resp, err := p.sendToAny(ctx, req)
 	if err != nil {
 		return -1, 0, err
 	}

@@ -46,10 +46,6 @@ func parseMetadata(words []string) (Action, error) {
 		}
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
-		broker, err := p.anyBroker()
-		if err != nil {
-			return "", err
-		}
 		req := kmsg.NewPtrMetadataRequest()
 		req.Version, req.AllowAutoTopicCreation = p.version(req.Key(), -1), false
 		for _, word := range words {
@@ -60,7 +56,7 @@ func parseMetadata(words []string) (Action, error) {
 			t.Topic = new(p.topicName(word))
 			req.Topics = append(req.Topics, t)
 		}
-		resp, err := p.send(ctx, broker, req)
+		resp, err := p.sendToAny(ctx, req)
 		if err != nil {
 			return "", err
 		}
@@ -117,10 +113,7 @@ func parseListGroups(words []string) (Action, error) {
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		var rows []string
-		for _, broker := range p.brokers {
-			if p.silent[broker] != "" {
-				continue
-			}
+		for _, broker := range p.running() {
 			req := kmsg.NewPtrListGroupsRequest()
 			req.Version, req.StatesFilter, req.TypesFilter = p.version(req.Key(), -1), listed(args.named["state"]), listed(args.named["type"])
 			resp, err := p.send(ctx, broker, req)

@@ -114,14 +114,9 @@ func parseJoinGroup(words []string) (Action, error) {
 			protocol.Metadata = p.subscription(topics)
 		}
 		req.Protocols = append(req.Protocols, protocol)
-		broker, name, refusal, err := p.coordinator(ctx, m.group, "")
+		resp, refusal, err := p.sendToGroup(ctx, m.group, req, &req.Group)
 		if err != nil || refusal != "" {
 			return refusal, err
-		}
-		req.Group = name
-		resp, err := p.send(ctx, broker, req)
-		if err != nil {
-			return "", err
 		}
 		got := resp.(*kmsg.JoinGroupResponse)
 		p.members[m.member] = classicMember{got.MemberID, got.Generation, kind}
@@ -227,14 +222,9 @@ func parseSyncGroup(words []string) (Action, error) {
 			a.MemberID, a.MemberAssignment = member.id, assignmentOf(given)
 			req.GroupAssignment = append(req.GroupAssignment, a)
 		}
-		broker, name, refusal, err := p.coordinator(ctx, m.group, "")
+		resp, refusal, err := p.sendToGroup(ctx, m.group, req, &req.Group)
 		if err != nil || refusal != "" {
 			return refusal, err
-		}
-		req.Group = name
-		resp, err := p.send(ctx, broker, req)
-		if err != nil {
-			return "", err
 		}
 		got := resp.(*kmsg.SyncGroupResponse)
 		if got.ErrorCode != 0 {
@@ -257,32 +247,24 @@ func parseMemberVerb(do func(ctx context.Context, p *Play, m memberOf, member cl
 }
 
 func heartbeat(ctx context.Context, p *Play, m memberOf, member classicMember) (string, error) {
-	broker, name, refusal, err := p.coordinator(ctx, m.group, "")
+	req := kmsg.NewPtrHeartbeatRequest()
+	req.Version, req.MemberID, req.Generation = p.version(req.Key(), -1), member.id, member.generation
+	resp, refusal, err := p.sendToGroup(ctx, m.group, req, &req.Group)
 	if err != nil || refusal != "" {
 		return refusal, err
-	}
-	req := kmsg.NewPtrHeartbeatRequest()
-	req.Version, req.Group, req.MemberID, req.Generation = p.version(req.Key(), -1), name, member.id, member.generation
-	resp, err := p.send(ctx, broker, req)
-	if err != nil {
-		return "", err
 	}
 	return renderError(resp.(*kmsg.HeartbeatResponse).ErrorCode), nil
 }
 
 func leaveGroup(ctx context.Context, p *Play, m memberOf, member classicMember) (string, error) {
-	broker, name, refusal, err := p.coordinator(ctx, m.group, "")
-	if err != nil || refusal != "" {
-		return refusal, err
-	}
 	req := kmsg.NewPtrLeaveGroupRequest()
-	req.Version, req.Group = p.version(req.Key(), -1), name
+	req.Version = p.version(req.Key(), -1)
 	leaving := kmsg.NewLeaveGroupRequestMember()
 	leaving.MemberID = member.id
 	req.Members = append(req.Members, leaving)
-	resp, err := p.send(ctx, broker, req)
-	if err != nil {
-		return "", err
+	resp, refusal, err := p.sendToGroup(ctx, m.group, req, &req.Group)
+	if err != nil || refusal != "" {
+		return refusal, err
 	}
 	got := resp.(*kmsg.LeaveGroupResponse)
 	if got.ErrorCode != 0 || len(got.Members) == 0 {

@@ -146,6 +146,15 @@ func (p *Play) send(ctx context.Context, broker int32, req kmsg.Request) (kmsg.R
 	return p.requestAs(ctx, broker, clientID, req)
 }
 
+// sendToAny is like send, to the first running broker.
+func (p *Play) sendToAny(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	broker, err := p.anyBroker()
+	if err != nil {
+		return nil, err
+	}
+	return p.send(ctx, broker, req)
+}
+
 func (p *Play) requestAs(ctx context.Context, broker int32, client string, req kmsg.Request) (kmsg.Response, error) {
 	if err := p.count(); err != nil {
 		return nil, err
@@ -202,6 +211,11 @@ func (p *Play) lettersOf(brokers []int32) string {
 		letters[i] = p.letterOf(b)
 	}
 	return "[" + strings.Join(letters, " ") + "]"
+}
+
+// running returns the brokers that the scenario has not disrupted.
+func (p *Play) running() []int32 {
+	return slices.DeleteFunc(slices.Clone(p.brokers), func(b int32) bool { return p.silent[b] != "" })
 }
 
 // anyBroker returns the first broker that the scenario has not disrupted.

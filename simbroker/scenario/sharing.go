@@ -227,15 +227,10 @@ func parseShareOffsets(words []string) (Action, error) {
 			}
 			g.Topics = append(g.Topics, kmsg.DescribeShareGroupOffsetsRequestGroupTopic{Topic: log.topic, Partitions: []int32{log.partition}})
 		}
-		broker, name, refusal, err := p.coordinator(ctx, group, "")
+		req.Groups = append(req.Groups, g)
+		resp, refusal, err := p.sendToGroup(ctx, group, req, &req.Groups[0].GroupID)
 		if err != nil || refusal != "" {
 			return refusal, err
-		}
-		g.GroupID = name
-		req.Groups = append(req.Groups, g)
-		resp, err := p.send(ctx, broker, req)
-		if err != nil {
-			return "", err
 		}
 		return p.renderShareOffsets(resp.(*kmsg.DescribeShareGroupOffsetsResponse).Groups[0]), nil
 	}, nil
@@ -312,14 +307,9 @@ func parseAlterShareOffsets(words []string) (Action, error) {
 			part := kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: log.partition, StartOffset: start.offset}
 			req.Topics[i].Partitions = append(req.Topics[i].Partitions, part)
 		}
-		broker, name, refusal, err := p.coordinator(ctx, group, "")
+		resp, refusal, err := p.sendToGroup(ctx, group, req, &req.GroupID)
 		if err != nil || refusal != "" {
 			return refusal, err
-		}
-		req.GroupID = name
-		resp, err := p.send(ctx, broker, req)
-		if err != nil {
-			return "", err
 		}
 		got := resp.(*kmsg.AlterShareGroupOffsetsResponse)
 		if got.ErrorCode != 0 {
@@ -355,14 +345,9 @@ func parseDeleteShareOffsets(words []string) (Action, error) {
 			symbols[p.topicName(symbol)] = symbol
 			req.Topics = append(req.Topics, kmsg.DeleteShareGroupOffsetsRequestTopic{Topic: p.topicName(symbol)})
 		}
-		broker, name, refusal, err := p.coordinator(ctx, group, "")
+		resp, refusal, err := p.sendToGroup(ctx, group, req, &req.GroupID)
 		if err != nil || refusal != "" {
 			return refusal, err
-		}
-		req.GroupID = name
-		resp, err := p.send(ctx, broker, req)
-		if err != nil {
-			return "", err
 		}
 		got := resp.(*kmsg.DeleteShareGroupOffsetsResponse)
 		if got.ErrorCode != 0 {

@@ -386,10 +386,7 @@ func parseListTransactions(words []string) (Action, error) {
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		rows := map[string]string{}
-		for _, broker := range p.brokers {
-			if p.silent[broker] != "" {
-				continue
-			}
+		for _, broker := range p.running() {
 			req := kmsg.NewPtrListTransactionsRequest()
 			req.Version, req.StateFilters, req.DurationFilterMillis = p.version(req.Key(), -1), states, -1
 			response, err := p.send(ctx, broker, req)

@@ -56,11 +56,7 @@ func (p *performance) createUsers(ctx context.Context) error {
 }
 
 func (p *Play) alterCredentials(ctx context.Context, req *kmsg.AlterUserSCRAMCredentialsRequest) error {
-	broker, err := p.anyBroker()
-	if err != nil {
-		return err
-	}
-	resp, err := p.send(ctx, broker, req)
+	resp, err := p.sendToAny(ctx, req)
 	if err != nil {
 		return err
 	}
