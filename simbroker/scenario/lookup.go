@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -39,19 +38,17 @@ func parseMetadata(words []string) (Action, error) {
 	if len(words) == 0 {
 		return nil, fmt.Errorf("expected all or a list of topics")
 	}
-	all := len(words) == 1 && words[0] == "all"
-	for _, word := range words {
-		if !all && !topicSymbol.MatchString(word) {
-			return nil, fmt.Errorf("invalid topic %s", word)
+	var topics []string // nil for all
+	if len(words) > 1 || words[0] != "all" {
+		var err error
+		if topics, err = parseTopics(words); err != nil {
+			return nil, err
 		}
 	}
 	return func(ctx context.Context, p *Play) (string, error) {
 		req := kmsg.NewPtrMetadataRequest()
 		req.Version, req.AllowAutoTopicCreation = p.version(req.Key(), -1), false
-		for _, word := range words {
-			if all {
-				break
-			}
+		for _, word := range topics {
 			t := kmsg.NewMetadataRequestTopic()
 			t.Topic = new(p.topicName(word))
 			req.Topics = append(req.Topics, t)
@@ -125,7 +122,7 @@ func parseListGroups(words []string) (Action, error) {
 				return p.letterOf(broker) + " " + renderError(got.ErrorCode), nil
 			}
 			for _, g := range got.Groups {
-				symbol := p.groupSymbolOf(g.Group)
+				symbol := p.symbolOfName('G', g.Group)
 				switch {
 				case symbol == "":
 				case kinds:
@@ -145,15 +142,4 @@ func listed(words string) []string {
 		return nil
 	}
 	return strings.Split(words, ",")
-}
-
-// groupSymbolOf returns the symbol of a group, or "" if it is not of this
-// scenario.
-func (p *Play) groupSymbolOf(name string) string {
-	for _, symbol := range slices.Sorted(maps.Keys(p.names)) {
-		if symbol[0] == 'G' && p.names[symbol] == name {
-			return symbol
-		}
-	}
-	return ""
 }

@@ -179,9 +179,7 @@ func (p *Play) renderAssignment(kind string, data []byte) string {
 	}
 	var rows []string
 	for _, t := range a.Topics {
-		for _, n := range t.Partitions {
-			rows = append(rows, p.symbolOf(t.Topic, n))
-		}
+		rows = append(rows, p.partitionSymbols(t.Topic, t.Partitions)...)
 	}
 	return partitionsOf(rows)
 }

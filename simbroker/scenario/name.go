@@ -35,7 +35,7 @@ func (p *Play) ProducerID(symbol string) (int64, error) { return p.symbols.produ
 // TransactionalID returns the symbol of a transactional ID, or the quoted ID if
 // it does not belong to this scenario.
 func (p *Play) TransactionalID(name string) string {
-	if symbol := p.idSymbolOf(name); symbol != "" {
+	if symbol := p.symbolOfName('X', name); symbol != "" {
 		return symbol
 	}
 	return fmt.Sprintf("%q", name)

@@ -268,11 +268,11 @@ func (p *Play) symbolOf(topic string, partition int32) string {
 	return fmt.Sprintf("%s-%d", topic, partition)
 }
 
-// idSymbolOf returns the symbol of a transactional ID, or "" if it is not of
-// this scenario.
-func (p *Play) idSymbolOf(name string) string {
+// symbolOfName returns the symbol of a transactional ID (kind 'X') or a group
+// (kind 'G'), or "" if it is not of this scenario.
+func (p *Play) symbolOfName(kind byte, name string) string {
 	for _, symbol := range slices.Sorted(maps.Keys(p.names)) {
-		if symbol[0] == 'X' && p.names[symbol] == name {
+		if symbol[0] == kind && p.names[symbol] == name {
 			return symbol
 		}
 	}

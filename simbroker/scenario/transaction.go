@@ -144,22 +144,16 @@ func (c initProducerID) run(ctx context.Context, p *Play) (string, error) {
 	if err != nil || refusal != "" {
 		return refusal, err
 	}
-	for range c.times - 1 {
-		resp, err := p.send(ctx, broker, req)
+	var resp *kmsg.InitProducerIDResponse
+	for range max(c.times, 1) {
+		response, err := p.send(ctx, broker, req)
 		if err != nil {
 			return "", err
 		}
-		if code := resp.(*kmsg.InitProducerIDResponse).ErrorCode; code != 0 {
-			return renderError(code), nil
+		resp = response.(*kmsg.InitProducerIDResponse)
+		if resp.ErrorCode != 0 {
+			return renderError(resp.ErrorCode), nil
 		}
-	}
-	response, err := p.send(ctx, broker, req)
-	if err != nil {
-		return "", err
-	}
-	resp := response.(*kmsg.InitProducerIDResponse)
-	if resp.ErrorCode != 0 {
-		return renderError(resp.ErrorCode), nil
 	}
 	p.symbols.own(resp.ProducerID, owner)
 	return ok + " " + p.renderProducer(resp.ProducerID, resp.ProducerEpoch), nil
@@ -367,9 +361,7 @@ func (p *Play) renderTransaction(t kmsg.DescribeTransactionsResponseTransactionS
 	}
 	var topics []string
 	for _, topic := range t.Topics {
-		for _, partition := range topic.Partitions {
-			topics = append(topics, p.symbolOf(topic.Topic, partition))
-		}
+		topics = append(topics, p.partitionSymbols(topic.Topic, topic.Partitions)...)
 	}
 	slices.Sort(topics)
 	return fmt.Sprintf("%s %s epoch %d start %s topics [%s]", t.State, p.symbols.producer(t.ProducerID), t.ProducerEpoch,
@@ -398,7 +390,7 @@ func parseListTransactions(words []string) (Action, error) {
 				return renderError(resp.ErrorCode), nil
 			}
 			for _, t := range resp.TransactionStates {
-				if symbol := p.idSymbolOf(t.TransactionalID); symbol != "" {
+				if symbol := p.symbolOfName('X', t.TransactionalID); symbol != "" {
 					rows[symbol] = fmt.Sprintf("%s %s %s", symbol, p.symbols.producer(t.ProducerID), t.TransactionState)
 				}
 			}
