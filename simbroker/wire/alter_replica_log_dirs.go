@@ -38,18 +38,13 @@ func movedLogDirs(req *kmsg.AlterReplicaLogDirsRequest, move func(dir string, tp
 	resp := kmsg.NewPtrAlterReplicaLogDirsResponse()
 	for _, d := range req.Dirs {
 		for _, t := range d.Topics {
-			at := slices.IndexFunc(resp.Topics, func(o kmsg.AlterReplicaLogDirsResponseTopic) bool { return o.Topic == t.Topic })
-			if at < 0 {
-				at = len(resp.Topics)
-				topic := kmsg.NewAlterReplicaLogDirsResponseTopic()
-				topic.Topic = t.Topic
-				resp.Topics = append(resp.Topics, topic)
-			}
+			topic := findOrAdd(&resp.Topics, func(o *kmsg.AlterReplicaLogDirsResponseTopic) bool { return o.Topic == t.Topic })
+			topic.Topic = t.Topic
 			for _, number := range t.Partitions {
 				p := kmsg.NewAlterReplicaLogDirsResponseTopicPartition()
 				p.Partition = number
 				p.ErrorCode = codeOf(move(d.Dir, kafka.TopicPartition{Topic: t.Topic, Partition: number}))
-				resp.Topics[at].Partitions = append(resp.Topics[at].Partitions, p)
+				topic.Partitions = append(topic.Partitions, p)
 			}
 		}
 	}

@@ -1,8 +1,6 @@
 package wire
 
 import (
-	"slices"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/acl"
@@ -63,14 +61,9 @@ func (c *call) electLeaders(req *kmsg.ElectLeadersRequest) {
 
 // electedTopic returns a topic's entry in a response.
 func electedTopic(resp *kmsg.ElectLeadersResponse, name string) *kmsg.ElectLeadersResponseTopic {
-	at := slices.IndexFunc(resp.Topics, func(t kmsg.ElectLeadersResponseTopic) bool { return t.Topic == name })
-	if at < 0 {
-		topic := kmsg.NewElectLeadersResponseTopic()
-		topic.Topic = name
-		resp.Topics = append(resp.Topics, topic)
-		at = len(resp.Topics) - 1
-	}
-	return &resp.Topics[at]
+	topic := findOrAdd(&resp.Topics, func(t *kmsg.ElectLeadersResponseTopic) bool { return t.Topic == name })
+	topic.Topic = name
+	return topic
 }
 
 func electedPartition(number int32, err error) kmsg.ElectLeadersResponseTopicPartition {

@@ -50,20 +50,10 @@ func (c *call) offsetDelete(req *kmsg.OffsetDeleteRequest) {
 // mergeDeletedOffsets merges the coordinator's results with the earlier errors
 // for the same topic.
 func mergeDeletedOffsets(resp *kmsg.OffsetDeleteResponse, t group.TopicResult) {
-	at := -1
-	for i := range resp.Topics {
-		if resp.Topics[i].Topic == t.Topic {
-			at = i
-		}
-	}
-	if at < 0 {
-		topic := kmsg.NewOffsetDeleteResponseTopic()
-		topic.Topic = t.Topic
-		resp.Topics = append(resp.Topics, topic)
-		at = len(resp.Topics) - 1
-	}
+	topic := findOrAdd(&resp.Topics, func(o *kmsg.OffsetDeleteResponseTopic) bool { return o.Topic == t.Topic })
+	topic.Topic = t.Topic
 	for _, p := range t.Partitions {
-		resp.Topics[at].Partitions = append(resp.Topics[at].Partitions, deletedOffset(p.Partition, codeOf(p.Err)))
+		topic.Partitions = append(topic.Partitions, deletedOffset(p.Partition, codeOf(p.Err)))
 	}
 }
 

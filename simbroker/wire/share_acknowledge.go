@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -45,14 +44,9 @@ func (c *call) shareAcknowledge(req *kmsg.ShareAcknowledgeRequest) {
 			p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = int32(leader.id), int32(leader.epoch)
 			leaders = append(leaders, leader.id)
 		}
-		at := slices.IndexFunc(resp.Topics, func(t kmsg.ShareAcknowledgeResponseTopic) bool { return t.TopicID == r.TopicID })
-		if at < 0 {
-			at = len(resp.Topics)
-			topic := kmsg.NewShareAcknowledgeResponseTopic()
-			topic.TopicID = r.TopicID
-			resp.Topics = append(resp.Topics, topic)
-		}
-		resp.Topics[at].Partitions = append(resp.Topics[at].Partitions, p)
+		topic := findOrAdd(&resp.Topics, func(t *kmsg.ShareAcknowledgeResponseTopic) bool { return t.TopicID == r.TopicID })
+		topic.TopicID = r.TopicID
+		topic.Partitions = append(topic.Partitions, p)
 	}
 	for _, b := range c.endpoints(leaders) {
 		resp.NodeEndpoints = append(resp.NodeEndpoints, kmsg.ShareAcknowledgeResponseNodeEndpoint(b))

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -121,14 +120,9 @@ func (c *call) shareFetched(r share.FetchResult) *kmsg.ShareFetchResponse {
 			p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = int32(leader.id), int32(leader.epoch)
 			leaders = append(leaders, leader.id)
 		}
-		at := slices.IndexFunc(resp.Topics, func(t kmsg.ShareFetchResponseTopic) bool { return t.TopicID == got.TopicID })
-		if at < 0 {
-			at = len(resp.Topics)
-			topic := kmsg.NewShareFetchResponseTopic()
-			topic.TopicID = got.TopicID
-			resp.Topics = append(resp.Topics, topic)
-		}
-		resp.Topics[at].Partitions = append(resp.Topics[at].Partitions, p)
+		topic := findOrAdd(&resp.Topics, func(t *kmsg.ShareFetchResponseTopic) bool { return t.TopicID == got.TopicID })
+		topic.TopicID = got.TopicID
+		topic.Partitions = append(topic.Partitions, p)
 	}
 	for _, b := range c.endpoints(leaders) {
 		resp.NodeEndpoints = append(resp.NodeEndpoints, kmsg.ShareFetchResponseNodeEndpoint(b))

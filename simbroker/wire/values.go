@@ -52,3 +52,16 @@ func brokerIDs(numbers []int32) []kafka.BrokerID {
 // place is a partition's position in a request: its topic's index and its index
 // within the topic.
 type place struct{ topic, partition int }
+
+// findOrAdd returns the last entry of a response's list that matches. If there
+// is none, it appends a zero entry, whose key the caller must set.
+func findOrAdd[T any](list *[]T, matches func(*T) bool) *T {
+	for i := len(*list) - 1; i >= 0; i-- {
+		if entry := &(*list)[i]; matches(entry) {
+			return entry
+		}
+	}
+	var zero T
+	*list = append(*list, zero)
+	return &(*list)[len(*list)-1]
+}
