@@ -1,6 +1,7 @@
 package simbroker
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"strconv"
@@ -30,9 +31,7 @@ func (c *Cluster) listen() error {
 			if !own {
 				l.Host, l.Port = host, int(port)
 			}
-			if l.Host == "" {
-				l.Host = host
-			}
+			l.Host = cmp.Or(l.Host, host)
 			if l.Port > 0 {
 				l.Port += i
 			}

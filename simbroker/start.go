@@ -1,6 +1,7 @@
 package simbroker
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/controller"
@@ -14,12 +15,8 @@ import (
 // Start starts a cluster and waits until its brokers are registered, unfenced and
 // listening. It fails if the Config is invalid or an address cannot be bound.
 func Start(cfg Config) (*Cluster, error) {
-	if cfg.Brokers == 0 {
-		cfg.Brokers = 1
-	}
-	if cfg.Latency == 0 {
-		cfg.Latency = DefaultLatency
-	}
+	cfg.Brokers = cmp.Or(cfg.Brokers, 1)
+	cfg.Latency = cmp.Or(cfg.Latency, DefaultLatency)
 	if cfg.Clock.simulated && cfg.ListenAddress != "" {
 		return nil, fmt.Errorf("start cluster: a simulated clock cannot be used with TCP, but the listen address is %s", cfg.ListenAddress)
 	}

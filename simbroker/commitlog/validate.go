@@ -180,8 +180,7 @@ func (v *validation) kept() (Batch, error) {
 func (v *validation) compressedAnew(to Codec) (Batch, error) {
 	records, err := v.batch.Records()
 	if err != nil {
-		var refused kafka.Error
-		errors.As(err, &refused)
+		refused, _ := errors.AsType[kafka.Error](err)
 		return Batch{}, refused
 	}
 	b, err := Build(Producing{

@@ -77,10 +77,6 @@ func Known(name string) bool {
 	if name == "super.users" || name == "allow.everyone.if.no.acl.found" {
 		return true // of Kafka's own authorizer
 	}
-	for _, prefix := range []string{"listener.name.", "sasl.", "ssl.", "remote.log.", "rsm.config.", "rlmm.config."} {
-		if strings.HasPrefix(name, prefix) {
-			return true
-		}
-	}
-	return false
+	prefixes := []string{"listener.name.", "sasl.", "ssl.", "remote.log.", "rsm.config.", "rlmm.config."}
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }

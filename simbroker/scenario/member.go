@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -100,10 +101,7 @@ func parseJoinGroup(words []string) (Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	kind := args.named["type"]
-	if kind == "" {
-		kind = consumerType
-	}
+	kind := cmp.Or(args.named["type"], consumerType)
 	return func(ctx context.Context, p *Play) (string, error) {
 		req := kmsg.NewPtrJoinGroupRequest()
 		req.Version, req.ProtocolType, req.MemberID = p.version(req.Key(), version), kind, p.members[m.member].id

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/acl"
@@ -64,7 +66,7 @@ func singleTransaction(req *kmsg.AddPartitionsToTxnRequest) kmsg.AddPartitionsTo
 func (c *call) addToTransaction(t *kmsg.AddPartitionsToTxnRequestTransaction, version int16, done func([]error)) {
 	partitions := transactionPartitions(t)
 	if version < 4 && !c.may(acl.Write, acl.TransactionalID, t.TransactionalID) {
-		done(repeated(kafka.ErrTransactionalIDAuthorizationFailed, len(partitions)))
+		done(slices.Repeat([]error{kafka.ErrTransactionalIDAuthorizationFailed}, len(partitions)))
 		return
 	}
 	if errs, ok := c.checkAll(partitions, version); !ok {
@@ -84,7 +86,7 @@ func (c *call) addToTransaction(t *kmsg.AddPartitionsToTxnRequestTransaction, ve
 	}
 	c.broker.Txn.AddPartitions(txn.AddPartitionsRequest{
 		TransactionalID: t.TransactionalID, Producer: p, Partitions: partitions, ClientVersion: protocol,
-	}, func(err error) { done(repeated(fencedBefore(2, version, err), len(partitions))) })
+	}, func(err error) { done(slices.Repeat([]error{fencedBefore(2, version, err)}, len(partitions))) })
 }
 
 // checkAll reports whether every partition exists and may be written. If not,
@@ -139,14 +141,6 @@ func clientTopic(t kmsg.AddPartitionsToTxnResponseTransactionTopic) kmsg.AddPart
 		topic.Partitions = append(topic.Partitions, kmsg.AddPartitionsToTxnResponseTopicPartition(p))
 	}
 	return topic
-}
-
-func repeated(err error, n int) []error {
-	errs := make([]error, n)
-	for i := range errs {
-		errs[i] = err
-	}
-	return errs
 }
 
 func refuseAddPartitionsToTxn(req *kmsg.AddPartitionsToTxnRequest, code int16) kmsg.Response {

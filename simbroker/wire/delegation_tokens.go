@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -22,10 +23,7 @@ func (c *call) tokenError() error {
 // v3: the token's requester.
 func (c *call) createDelegationToken(req *kmsg.CreateDelegationTokenRequest) {
 	resp := refuseCreateDelegationToken(req, codeOf(c.tokenError())).(*kmsg.CreateDelegationTokenResponse)
-	principal := c.conn.Principal
-	if principal == "" {
-		principal = AnonymousPrincipal
-	}
+	principal := cmp.Or(c.conn.Principal, AnonymousPrincipal)
 	kind, name, _ := strings.Cut(principal, ":")
 	resp.PrincipalType, resp.PrincipalName = kind, name
 	resp.TokenRequesterPrincipalType, resp.TokenRequesterPrincipalName = kind, name

@@ -143,8 +143,7 @@ func messageOf(err error) *string {
 	if err == nil || err == error(domainError(err)) {
 		return nil
 	}
-	text := err.Error()
-	return &text
+	return new(err.Error())
 }
 
 // spelledOut holds the messages that Kafka includes for these errors in some
@@ -167,7 +166,6 @@ func fullMessageOf(err error) *string {
 
 // domainError returns the kafka.Error in an error.
 func domainError(err error) kafka.Error {
-	var domain kafka.Error
-	errors.As(err, &domain)
+	domain, _ := errors.AsType[kafka.Error](err)
 	return domain
 }

@@ -1,6 +1,7 @@
 package listener
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -63,10 +64,7 @@ func (l *Listener) parseTLS(scope scope) error {
 	}
 	if l.protocol == saslSSL {
 		// On SASL_SSL, Kafka honors ssl.client.auth only with the listener's prefix.
-		stores.ClientAuth = scope.config.Static()[scope.prefix+"ssl.client.auth"]
-		if stores.ClientAuth == "" {
-			stores.ClientAuth = "none"
-		}
+		stores.ClientAuth = cmp.Or(scope.config.Static()[scope.prefix+"ssl.client.auth"], "none")
 	}
 	for _, kind := range []string{"keystore", "truststore"} {
 		location, form := scope.text("ssl."+kind+".location"), scope.text("ssl."+kind+".type")

@@ -190,8 +190,7 @@ func (r *Reader) NullableString() *string {
 	if r.Err != nil || n == -1 {
 		return nil
 	}
-	s := string(r.take(n))
-	return &s
+	return new(string(r.take(n)))
 }
 
 // Bytes reads a byte array and returns a copy, or nil if it is empty.

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"slices"
+
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/group"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/producer"
 	"github.com/lso-exporter/lso-exporter/simbroker/internal/replica"
@@ -16,13 +18,7 @@ type transactionVerifier struct {
 }
 
 func (b transactionVerifier) Verify(req replica.VerifyRequest, done func([]error)) {
-	all := func(err error) []error {
-		errs := make([]error, len(req.Partitions))
-		for i := range errs {
-			errs[i] = err
-		}
-		return errs
-	}
+	all := func(err error) []error { return slices.Repeat([]error{err}, len(req.Partitions)) }
 	coordinator, err := b.agent.Coordinator(kafka.TransactionStateTopic, req.TransactionalID)
 	if err != nil {
 		done(all(err))

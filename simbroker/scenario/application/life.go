@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -103,12 +104,8 @@ func Run(ctx context.Context, cluster Cluster, app App) (Counts, error) {
 // Fenced reports whether an error means that another instance has taken over
 // the transactional ID, the group membership or the checkpoints.
 func Fenced(err error) bool {
-	for _, fatal := range []error{kerr.InvalidProducerEpoch, kerr.ProducerFenced, kerr.FencedInstanceID, kerr.UnknownMemberID, kerr.IllegalGeneration, errReplaced} {
-		if errors.Is(err, fatal) {
-			return true
-		}
-	}
-	return false
+	fatal := []error{kerr.InvalidProducerEpoch, kerr.ProducerFenced, kerr.FencedInstanceID, kerr.UnknownMemberID, kerr.IllegalGeneration, errReplaced}
+	return slices.ContainsFunc(fatal, func(target error) bool { return errors.Is(err, target) })
 }
 
 // Counts holds an instance's activity counters.
