@@ -8,8 +8,8 @@ import (
 
 // Find returns the element with a key, or nil.
 func Find[T any, K cmp.Ordered](list []T, key K, keyOf func(*T) K) *T {
-	i, found := sort.Find(len(list), func(i int) int { return cmp.Compare(key, keyOf(&list[i])) })
-	if !found {
+	i := sort.Search(len(list), func(i int) bool { return keyOf(&list[i]) >= key })
+	if i == len(list) || keyOf(&list[i]) != key {
 		return nil
 	}
 	return &list[i]

@@ -129,6 +129,7 @@ func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartit
 	if c.result.Rhythm.Declared {
 		c.applyDeclaration(row, &s)
 	}
+	s.stalled = !row.HasUnread && p.Held(c.tracker.settings.Policy.HeldAfter) // otherwise no state depends on it
 	row.State, row.Waits = s.state(), s.waitsForTransaction()
 	m.records.DiscountMarker(row, &s.Range, c.view.Period)
 	atWork := row.State == lag.StateConsuming && m.atWork(s.Position())
@@ -158,7 +159,6 @@ func (c *classifier) inputs(topic *lag.GroupTopicView, p *lag.PartitionView, m *
 	s.left = topic.Left
 	s.idle, s.awaited, s.empty = c.idle, c.result.Duty.Awaited(), c.result.Empty()
 	s.selfAssigned = c.selfAssigned
-	s.stalled = p.Held(c.tracker.settings.Policy.HeldAfter)
 	return s
 }
 

@@ -1,6 +1,7 @@
 package groupstate
 
 import (
+	"cmp"
 	"iter"
 	"time"
 
@@ -12,42 +13,41 @@ import (
 
 // A Reader is a group on one topic of the next sample.
 type Reader struct {
-	Commits         []lag.Commit
-	Shift           lag.Offset // the distance from a committed offset to the group's position
-	Readership      lag.Readership
-	Live            bool // the group has members or was recently active
-	ReadUncommitted bool
+	Commits []lag.Commit
+	Shift   lag.Offset // the distance from a committed offset to the group's position
+	Live    bool       // the group has members or was recently active
 
-	before  *topicCommitsTracker // the state before that sample
-	pending lag.Offset           // the part of Shift that is not applied to before yet
+	before                *topicCommitsTracker // the state before that sample
+	pending               lag.Offset           // the part of Shift that is not applied to before yet
+	configuredUncommitted bool
 }
 
 // noCommits is the state of a group that is new on a topic. It is never modified.
 var noCommits topicCommitsTracker
 
-// Readers yields a group on each topic of a sample on which the group has committed offsets.
-func (t *Tracker) Readers(s *lag.Sample, g *lag.Group) iter.Seq2[*lag.Topic, Reader] {
-	return func(yield func(*lag.Topic, Reader) bool) {
-		tracked, configured := t.groups[g.Name], t.readsUncommitted(g)
-		r := Reader{Shift: t.positionShift(g.Name), Live: t.live(g, s.Ended)}
+// Readers yields a group of the next sample by each topic on which it has committed offsets.
+func (t *Tracker) Readers(s *lag.Sample, g *lag.Group) iter.Seq2[string, Reader] {
+	return func(yield func(string, Reader) bool) {
+		tracked := t.groups[g.Name]
+		r := Reader{Shift: t.positionShift(g.Name), Live: t.live(g, s.Ended), configuredUncommitted: t.readsUncommitted(g)}
 		if tracked != nil {
 			r.pending = r.Shift - tracked.shift
 		}
 		for _, c := range g.Commits {
-			topic := s.Topic(c.Topic)
-			if topic == nil {
-				continue
-			}
-			if r.before = tracked.commitsOn(c.Topic); r.before == nil || lag.Recreated(r.before.id, topic.ID) {
-				r.before = &noCommits
-			}
-			r.Commits, r.Readership = c.Partitions, r.before.readership
-			r.ReadUncommitted = configured || s.Ended.Sub(r.before.uncommitted) < readUncommittedRetention
-			if !yield(topic, r) {
+			r.Commits, r.before = c.Partitions, cmp.Or(tracked.commitsOn(c.Topic), &noCommits)
+			if !yield(c.Topic, r) {
 				return
 			}
 		}
 	}
+}
+
+// On returns how the group reads the reader's topic. It drops what is known about an earlier topic of that name.
+func (r *Reader) On(s *lag.Sample, topic *lag.Topic) (readership lag.Readership, readUncommitted bool) {
+	if lag.Recreated(r.before.id, topic.ID) {
+		r.before = &noCommits
+	}
+	return r.before.readership, r.configuredUncommitted || s.Ended.Sub(r.before.uncommitted) < readUncommittedRetention
 }
 
 // live reports whether a group has members or was recently active.
@@ -80,7 +80,7 @@ type Wait struct {
 	Records                    readable.Lag
 }
 
-// Wait returns a reader's wait on a partition. committed includes Reader.Shift.
+// Wait returns a reader's wait on a partition. It follows Reader.On, and committed includes Reader.Shift.
 func (t *Tracker) Wait(s *lag.Sample, r *Reader, partition int32, committed lag.Offset) Wait {
 	before := r.before.commit(partition)
 	if before == nil {

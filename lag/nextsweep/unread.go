@@ -44,8 +44,8 @@ func (p *Planner) readers(s *lag.Sample, test func(topic string, r *reader) bool
 		}
 		r.limits = p.settings.Policy.FetchEarly(groups[i].Name)
 		for topic, state := range p.groups.Readers(s, &groups[i]) {
-			if r.Reader = state; test(topic.Name, &r) {
-				readers[topic.Name] = append(readers[topic.Name], r)
+			if r.Reader = state; test(topic, &r) {
+				readers[topic] = append(readers[topic], r)
 			}
 		}
 	}
@@ -73,14 +73,15 @@ func (p *Planner) eachUnread(s *lag.Sample, readers map[string][]reader, f func(
 
 // eachUnreadOn is eachUnread for one group on one topic.
 func (p *Planner) eachUnreadOn(s *lag.Sample, topic *lag.Topic, r *reader, u *unread, f func(*unread)) {
-	u.topic, u.readership, u.limits = topic, r.Readership, lag.Limits{}
+	readership, readUncommitted := r.On(s, topic)
+	u.topic, u.readership, u.limits = topic, readership, lag.Limits{}
 	if !p.records.DeniesRead(topic) {
 		u.limits = r.earlyLimits(topic)
 	}
 	for _, c := range r.Commits {
 		if committed, known := c.Offset.Get(); known && u.locate(topic.Partition(c.Partition), committed+r.Shift) {
 			u.wait = p.groups.Wait(s, &r.Reader, c.Partition, u.committed)
-			u.readUncommitted = r.ReadUncommitted || committed > u.view.LastStable.OrZero()
+			u.readUncommitted = readUncommitted || committed > u.view.LastStable.OrZero()
 			f(u)
 		}
 	}

@@ -28,6 +28,7 @@ type Topic[T, P any] struct {
 
 	id                lag.TopicID
 	numbers           []int32 // of Partitions
+	dense             bool    // each number is its index, as usual, so a lookup need not load the numbers
 	listed, described uint64  // the last such sweeps
 }
 
@@ -93,7 +94,7 @@ func (t *Topic[T, P]) Partition(number int32) *P {
 	if t == nil {
 		return nil
 	}
-	if i := int(number); i >= 0 && i < len(t.numbers) && t.numbers[i] == number {
+	if i := int(number); t.dense && i >= 0 && i < len(t.Partitions) {
 		return &t.Partitions[i]
 	}
 	if i, found := slices.BinarySearch(t.numbers, number); found {
@@ -115,4 +116,5 @@ func (t *Topic[T, P]) align(sampled []lag.Partition) {
 		}
 	}
 	t.Partitions, t.numbers = partitions, numbers
+	t.dense = len(numbers) > 0 && int(numbers[len(numbers)-1]) == len(numbers)-1
 }
