@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -63,9 +64,14 @@ func AskForSetup(ctx context.Context, client *http.Client, base *url.URL, cluste
 // conditions, even if there are none, so other JSON cannot pass for a healthy one.
 func wellFormed(report *diagnose.Report) bool {
 	return report.Conditions != nil &&
-		!slices.ContainsFunc(report.Alerts, func(a diagnose.Alert) bool { return a.Name == "" }) &&
-		!slices.ContainsFunc(report.Groups, func(g diagnose.Group) bool { return g.Kind == "" }) &&
+		filled(report.Conditions) && filled(report.Alerts) && filled(report.Groups) && filled(report.Forecasts) &&
+		filled(report.Downstream) && filled(report.Untraced) && filled(report.Missing) && filled(report.NotRead) &&
 		!slices.ContainsFunc(report.Transactions, func(t diagnose.Transaction) bool { return len(t.Partitions) == 0 })
+}
+
+// filled reports whether no entry of a list was null or empty.
+func filled[T any](list []T) bool {
+	return !slices.ContainsFunc(list, func(entry T) bool { return reflect.ValueOf(entry).IsZero() })
 }
 
 func noReport(base *url.URL) error {

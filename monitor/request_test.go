@@ -144,7 +144,14 @@ func TestBrokenConnectionMakesProofUnreachable(t *testing.T) {
 }
 
 func TestReportWithNullsIsRefused(t *testing.T) {
-	for _, lists := range []string{`"transactions":[null]`, `"transactions":[{"verdict":"hanging","partitions":null}]`, `"groups":[null]`, `"alerts":[null]`} {
+	malformed := []string{`"transactions":[{"verdict":"hanging","partitions":null}]`}
+	for field := range reflect.TypeFor[diagnose.Report]().Fields() {
+		if field.Type.Kind() == reflect.Slice && field.Type.Elem().Kind() == reflect.Struct {
+			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			malformed = append(malformed, `"`+name+`":[null]`, `"`+name+`":[{}]`)
+		}
+	}
+	for _, lists := range malformed {
 		body := strings.NewReader(`{"format":1,"status":"held_back","conditions":[],` + lists + "}")
 		if _, err := askForReport(t, clientOf(streamed(body))); !strings.Contains(fmt.Sprint(err), "is no report of lso-exporter") {
 			t.Errorf("%s: got %v", lists, err)
