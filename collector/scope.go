@@ -134,11 +134,11 @@ func (s *scopeReader) selectPartitions(topo *topology.Topology, committed *group
 	if o.OnlyGroupTopics {
 		return nil, topo.SelectTopics(s.topics) // the topology has only those and the internal ones
 	}
-	var keys []topology.Key
+	var keys []lag.TopicPartition
 	if watches, scoped := sample.Scope.Get(); scoped {
 		for _, w := range watches {
 			for _, n := range w.Partitions {
-				keys = append(keys, topology.Key{Topic: w.Topic, Partition: n})
+				keys = append(keys, lag.TopicPartition{Topic: w.Topic, Partition: n})
 			}
 		}
 		shown = topo.Select(keys)

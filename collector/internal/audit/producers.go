@@ -10,7 +10,6 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/collector/internal/broker"
 	"github.com/lso-exporter/lso-exporter/collector/internal/kafka"
-	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -56,15 +55,15 @@ func readProducers(ctx context.Context, c broker.Caller, topics []lag.AuditedTop
 // describeProducers checks some partitions and returns their number of producers.
 func describeProducers(ctx context.Context, c broker.Caller, leader int32, partitions []fragile, epochs bool) (rows int) {
 	slices.SortStableFunc(partitions, func(a, b fragile) int { return strings.Compare(a.topic, b.topic) })
-	req, unread := kmsg.NewPtrDescribeProducersRequest(), make(map[topology.Key]*lag.AuditedPartition)
+	req, unread := kmsg.NewPtrDescribeProducersRequest(), make(map[lag.TopicPartition]*lag.AuditedPartition)
 	for _, p := range partitions {
 		kafka.AddProducerPartition(req, p.topic, p.Number)
-		unread[topology.Key{Topic: p.topic, Partition: p.Number}] = p.AuditedPartition
+		unread[lag.TopicPartition{Topic: p.topic, Partition: p.Number}] = p.AuditedPartition
 	}
 	failure := broker.Send(ctx, c, leader, req, func(resp *kmsg.DescribeProducersResponse, _ broker.Origin) {
 		for _, t := range resp.Topics {
 			for _, result := range t.Partitions {
-				key := topology.Key{Topic: t.Topic, Partition: result.Partition}
+				key := lag.TopicPartition{Topic: t.Topic, Partition: result.Partition}
 				// Redpanda returns no coordinator epoch, so its idle transactional producers are missed.
 				transactional := slices.ContainsFunc(result.ActiveProducers, func(p kmsg.DescribeProducersResponseTopicPartitionActiveProducer) bool {
 					return p.CurrentTxnStartOffset >= 0 || p.CoordinatorEpoch >= 0

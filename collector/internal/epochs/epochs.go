@@ -19,7 +19,7 @@ import (
 // A Reader remembers the leader epoch in which each partition's offsets were last read. It forgets no
 // partition, so it suits only a fixed set of topics. The zero value is ready to use.
 type Reader struct {
-	epochs map[topology.Key]lag.LeaderEpoch
+	epochs map[lag.TopicPartition]lag.LeaderEpoch
 }
 
 // Read returns the elections among the partitions whose offsets the sweep has read. If a request fails, it
@@ -43,14 +43,14 @@ func (r *Reader) Read(ctx context.Context, c broker.Caller, topo *topology.Topol
 	maps.DeleteFunc(unchecked, func(i int, _ bool) bool { return permanent(failures[int32(topo.Partitions[i].Leader)]) })
 
 	if r.epochs == nil {
-		r.epochs = make(map[topology.Key]lag.LeaderEpoch)
+		r.epochs = make(map[lag.TopicPartition]lag.LeaderEpoch)
 	}
 	for i, topic := range topo.All() {
 		switch p := &topo.Partitions[i]; {
 		case unchecked[i]:
 			p.HighWatermark, p.LastStable, p.LogEnd = lag.Reading{}, lag.Reading{}, lag.Reading{}
 		case p.HighWatermark.OK():
-			r.epochs[topology.Key{Topic: topic.Name, Partition: p.Number}] = p.LeaderEpoch
+			r.epochs[lag.TopicPartition{Topic: topic.Name, Partition: p.Number}] = p.LeaderEpoch
 		}
 	}
 	return elections
@@ -61,7 +61,7 @@ func (r *Reader) elected(topo *topology.Topology) topology.Selection {
 	elected := make(topology.Selection)
 	for i, topic := range topo.All() {
 		p := &topo.Partitions[i]
-		if before, known := r.epochs[topology.Key{Topic: topic.Name, Partition: p.Number}]; known && p.LeaderEpoch > before && p.HighWatermark.OK() {
+		if before, known := r.epochs[lag.TopicPartition{Topic: topic.Name, Partition: p.Number}]; known && p.LeaderEpoch > before && p.HighWatermark.OK() {
 			elected[i] = true
 		}
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // OffsetsPartitions returns the partitions of __consumer_offsets that store the groups.
-func (r *Result) OffsetsPartitions(topo *topology.Topology) (keys []topology.Key) {
+func (r *Result) OffsetsPartitions(topo *topology.Topology) (keys []lag.TopicPartition) {
 	for i := range r.Groups {
 		if index, ok := offsetsPartition(topo, r.Groups[i].Name); ok {
 			keys = append(keys, topo.KeyAt(index))

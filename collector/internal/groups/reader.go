@@ -22,8 +22,8 @@ type Reader struct {
 	options   Options
 	known     map[string]knownGroup
 	discovery metadata.Discovery
-	orphans   map[topology.Key]bool // see dropNewPartitions
-	slots     slots                 // empty without a scope
+	orphans   map[lag.TopicPartition]bool // see dropNewPartitions
+	slots     slots                       // empty without a scope
 
 	isolations map[string]isolation // of share groups
 }

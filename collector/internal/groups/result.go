@@ -5,7 +5,6 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -31,11 +30,11 @@ func (r *Result) Saw(name string) bool {
 }
 
 // Committed iterates over the partitions with a committed offset, once per group.
-func (r *Result) Committed(yield func(topology.Key) bool) {
+func (r *Result) Committed(yield func(lag.TopicPartition) bool) {
 	for i := range r.Groups {
 		for _, t := range r.Groups[i].Commits {
 			for _, c := range t.Partitions {
-				if !yield(topology.Key{Topic: t.Topic, Partition: c.Partition}) {
+				if !yield(lag.TopicPartition{Topic: t.Topic, Partition: c.Partition}) {
 					return
 				}
 			}

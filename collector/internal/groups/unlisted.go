@@ -33,7 +33,7 @@ func (r *Result) ReportDenied(ctx context.Context, c broker.Caller, id int32, na
 // Metadata response. They would look like orphans: offsets on deleted partitions. It
 // calls refresh only for orphans that the previous sweep did not have.
 func (r *Reader) dropNewPartitions(topo *topology.Topology, result *Result, refresh func() *topology.Topology) {
-	orphans, changed := make(map[topology.Key]bool), false
+	orphans, changed := make(map[lag.TopicPartition]bool), false
 	for i := range result.Groups {
 		for _, commits := range result.Groups[i].Commits {
 			for _, key := range orphansOf(topo, commits) {
@@ -50,7 +50,7 @@ func (r *Reader) dropNewPartitions(topo *topology.Topology, result *Result, refr
 	if newer == nil {
 		return
 	}
-	created := func(key topology.Key, orphan bool) bool {
+	created := func(key lag.TopicPartition, orphan bool) bool {
 		_, exists := newer.Index(key.Topic, key.Partition)
 		return orphan && exists
 	}
@@ -58,7 +58,7 @@ func (r *Reader) dropNewPartitions(topo *topology.Topology, result *Result, refr
 		g := &result.Groups[i]
 		for j, t := range g.Commits {
 			g.Commits[j].Partitions = slices.DeleteFunc(t.Partitions, func(c lag.Commit) bool {
-				key := topology.Key{Topic: t.Topic, Partition: c.Partition}
+				key := lag.TopicPartition{Topic: t.Topic, Partition: c.Partition}
 				return created(key, orphans[key])
 			})
 		}
@@ -90,14 +90,14 @@ func reportHiddenTopics(ctx context.Context, c broker.Caller, source *metadata.R
 }
 
 // orphansOf returns the partitions of committed offsets that the topology shows not to exist.
-func orphansOf(topo *topology.Topology, commits lag.TopicCommits) (orphans []topology.Key) {
+func orphansOf(topo *topology.Topology, commits lag.TopicCommits) (orphans []lag.TopicPartition) {
 	topic := topo.Topic(commits.Topic)
 	if topic == nil {
 		topic = &topology.Topic{} // it has no partitions
 	}
 	for _, c := range commits.Partitions {
 		if _, exists := topo.IndexIn(topic, c.Partition); !exists && topic.ErrorCode == 0 {
-			orphans = append(orphans, topology.Key{Topic: commits.Topic, Partition: c.Partition})
+			orphans = append(orphans, lag.TopicPartition{Topic: commits.Topic, Partition: c.Partition})
 		}
 	}
 	return orphans

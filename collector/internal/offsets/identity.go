@@ -21,7 +21,7 @@ const identityRounds = 32
 // A leadership is a partition that identifies its leader: no other broker returns its
 // offsets for this leader epoch.
 type leadership struct {
-	topology.Key
+	lag.TopicPartition
 	epoch lag.LeaderEpoch
 }
 
@@ -88,7 +88,7 @@ func (p *Pass) leaderships() map[int32]leadership {
 	found := make(map[int32]leadership)
 	add := func(topic string, partition int32, term lag.Term) {
 		if term.Leader != lag.NoBroker && term.Epoch >= 0 {
-			found[int32(term.Leader)] = leadership{topology.Key{Topic: topic, Partition: partition}, term.Epoch}
+			found[int32(term.Leader)] = leadership{lag.TopicPartition{Topic: topic, Partition: partition}, term.Epoch}
 		}
 	}
 	for i, topic := range p.topo.All() {
@@ -112,12 +112,12 @@ const overBudgetEvery = 8
 // partition on every node, so the broker's own partition takes precedence.
 func (p *Pass) identify(ctx context.Context, id int32, leaderships map[int32]leadership) int32 {
 	var query kafka.OffsetQuery
-	leaders := make(map[topology.Key]int32)
+	leaders := make(map[lag.TopicPartition]int32)
 	byTopic := broker.IDs(leaderships) // a request must not repeat a topic
 	slices.SortStableFunc(byTopic, func(a, b int32) int { return strings.Compare(leaderships[a].Topic, leaderships[b].Topic) })
 	for _, leader := range byTopic {
 		l := leaderships[leader]
-		query, leaders[l.Key] = query.With(l.Topic, l.Partition, l.epoch, kafka.TimestampLatest), leader
+		query, leaders[l.TopicPartition] = query.With(l.Topic, l.Partition, l.epoch, kafka.TimestampLatest), leader
 	}
 	if len(query) == 0 || p.caller.Budget() <= 0 && p.caller.Number%overBudgetEvery != 0 {
 		return -1
@@ -125,7 +125,7 @@ func (p *Pass) identify(ctx context.Context, id int32, leaderships map[int32]lea
 	own, other := false, int32(-1)
 	broker.Send(ctx, p.caller.Budgeted(true), id, query.Request(kafka.ReplicaConsumer, 0), func(resp *kmsg.ListOffsetsResponse, _ broker.Origin) {
 		for topic, result := range kafka.Offsets(resp) {
-			if leader, requested := leaders[topology.Key{Topic: topic, Partition: result.Partition}]; requested && result.ErrorCode == 0 {
+			if leader, requested := leaders[lag.TopicPartition{Topic: topic, Partition: result.Partition}]; requested && result.ErrorCode == 0 {
 				own, other = own || leader == id, leader
 			}
 		}

@@ -93,7 +93,7 @@ func (t *Tail) requests(leaders topology.Coordinators, wanted map[int32][]int32)
 			req.MaxBytes = min(req.MaxBytes, q.allowance)
 		}
 		for _, n := range partitions {
-			addPartition(req, topology.Key{Topic: kafka.TransactionStateTopic, Partition: n}, leaders[n].Epoch, t.next[n], tailFetchBytes)
+			addPartition(req, lag.TopicPartition{Topic: kafka.TransactionStateTopic, Partition: n}, leaders[n].Epoch, t.next[n], tailFetchBytes)
 		}
 		requests.Add(leader, req)
 	}

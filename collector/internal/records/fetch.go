@@ -5,7 +5,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lso-exporter/lso-exporter/collector/internal/topology"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -19,7 +18,7 @@ func newFetch(isolation int8) *kmsg.FetchRequest {
 	return req
 }
 
-func addPartition(req *kmsg.FetchRequest, key topology.Key, epoch lag.LeaderEpoch, from int64, maxBytes int32) {
+func addPartition(req *kmsg.FetchRequest, key lag.TopicPartition, epoch lag.LeaderEpoch, from int64, maxBytes int32) {
 	i := slices.IndexFunc(req.Topics, func(t kmsg.FetchRequestTopic) bool { return t.Topic == key.Topic })
 	if i < 0 {
 		i, req.Topics = len(req.Topics), append(req.Topics, kmsg.FetchRequestTopic{Topic: key.Topic})

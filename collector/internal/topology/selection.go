@@ -13,7 +13,7 @@ type Selection map[int]bool
 func (s Selection) Has(index int) bool { return s == nil || s[index] }
 
 // Select returns the selection of those keys that exist. It is never nil.
-func (t *Topology) Select(keys []Key) Selection {
+func (t *Topology) Select(keys []lag.TopicPartition) Selection {
 	s := make(Selection)
 	for _, key := range keys {
 		if i, ok := t.Index(key.Topic, key.Partition); ok {

@@ -59,9 +59,6 @@ type Topic struct {
 	interned unique.Handle[string] // keeps Name shared with the next topology
 }
 
-// Key identifies a partition across sweeps.
-type Key = lag.TopicPartition
-
 // Coordinators holds the leader of each partition of an internal topic.
 type Coordinators []lag.Term
 
@@ -240,8 +237,8 @@ func (t *Topology) TopicAt(index int) *Topic {
 }
 
 // KeyAt returns the key of the partition at an index.
-func (t *Topology) KeyAt(index int) Key {
-	return Key{Topic: t.TopicAt(index).Name, Partition: t.Partitions[index].Number}
+func (t *Topology) KeyAt(index int) lag.TopicPartition {
+	return lag.TopicPartition{Topic: t.TopicAt(index).Name, Partition: t.Partitions[index].Number}
 }
 
 // ReplicasAt returns the brokers that host the partition at an index.

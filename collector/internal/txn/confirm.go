@@ -82,13 +82,13 @@ func checkCoordinator(view *topology.Topology, used topology.Coordinators, id st
 	worst := agrees
 	for n, term := range used {
 		if id == "" || int(lag.CoordinatorPartition(id, len(used))) == n {
-			worst = max(worst, checkLeader(view, topology.Key{Topic: kafka.TransactionStateTopic, Partition: int32(n)}, lag.TopicID{}, term))
+			worst = max(worst, checkLeader(view, lag.TopicPartition{Topic: kafka.TransactionStateTopic, Partition: int32(n)}, lag.TopicID{}, term))
 		}
 	}
 	return worst
 }
 
-func checkLeader(view *topology.Topology, key topology.Key, topic lag.TopicID, used lag.Term) leaderCheck {
+func checkLeader(view *topology.Topology, key lag.TopicPartition, topic lag.TopicID, used lag.Term) leaderCheck {
 	i, ok := view.Index(key.Topic, key.Partition)
 	if !ok {
 		return differs

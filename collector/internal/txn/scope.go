@@ -25,7 +25,7 @@ const ForgetAfter = 3
 type Scope struct {
 	pattern         *regexp.Regexp
 	patternRejected atomic.Bool // a broker's RE2 dialect does not accept it
-	writers         map[topology.Key]*writer
+	writers         map[lag.TopicPartition]*writer
 	intents         []string  // unfinished, in the last listing
 	listed          lag.IDSet // by the last listing
 }
@@ -42,7 +42,7 @@ type listing struct {
 	ids      []string
 	intents  []string
 	rejected topology.Examples
-	writes   map[topology.Key]*writer
+	writes   map[lag.TopicPartition]*writer
 }
 
 // NewScope returns the scope of the IDs that pattern matches, or nil for a nil pattern.
@@ -50,14 +50,14 @@ func NewScope(pattern *regexp.Regexp) *Scope {
 	if pattern == nil {
 		return nil
 	}
-	return &Scope{pattern: pattern, writers: make(map[topology.Key]*writer)}
+	return &Scope{pattern: pattern, writers: make(map[lag.TopicPartition]*writer)}
 }
 
 // Contains reports whether an ID is in the scope.
 func (s *Scope) Contains(id string) bool { return s == nil || s.pattern.MatchString(id) }
 
 // Writers has the ID that last wrote to each partition. Its coordinator tells that only during the transaction.
-type Writers map[topology.Key]string
+type Writers map[lag.TopicPartition]string
 
 // Writers returns what a scope, which may be nil, passes on in a reload.
 func (s *Scope) Writers() Writers {
@@ -82,7 +82,7 @@ func (s *Scope) Inherit(writers Writers) {
 // DropTopics removes the partitions of the topics that are gone from a scope, which may be nil.
 func (s *Scope) DropTopics(gone func(topic string) bool) {
 	if s != nil {
-		maps.DeleteFunc(s.writers, func(key topology.Key, _ *writer) bool { return gone(key.Topic) })
+		maps.DeleteFunc(s.writers, func(key lag.TopicPartition, _ *writer) bool { return gone(key.Topic) })
 	}
 }
 
@@ -113,7 +113,7 @@ func (s *Scope) Read(ctx context.Context, round *broker.Round, topo *topology.To
 	}
 	s.listed = lag.NewIDSet(maps.Keys(listed))
 	complete := len(topo.TransactionState) > 0 && !slices.ContainsFunc(topo.TransactionState, func(t lag.Term) bool { return !responded[int32(t.Leader)] })
-	maps.DeleteFunc(s.writers, func(_ topology.Key, w *writer) bool {
+	maps.DeleteFunc(s.writers, func(_ lag.TopicPartition, w *writer) bool {
 		if listed[w.id] {
 			w.missing = 0
 		} else if complete {
@@ -175,7 +175,7 @@ func (s *Scope) readBroker(ctx context.Context, c broker.Caller, topo *topology.
 			open = append(open, t.TransactionalID)
 		}
 	}
-	l.ok, l.writes = true, make(map[topology.Key]*writer)
+	l.ok, l.writes = true, make(map[lag.TopicPartition]*writer)
 	for i, req := range describeRequests(open) {
 		broker.Send(ctx, c.Budgeted(budgeted && i == 0), id, req, func(resp *kmsg.DescribeTransactionsResponse, _ broker.Origin) {
 			for _, t := range resp.TransactionStates {
@@ -193,7 +193,7 @@ func (l listing) addWrites(topo *topology.Topology, t kmsg.DescribeTransactionsR
 	for _, topic := range t.Topics {
 		if name, accepted := topo.Intern(topic.Topic); accepted {
 			for _, n := range topic.Partitions {
-				l.writes[topology.Key{Topic: name, Partition: n}] = &writer{id: t.TransactionalID}
+				l.writes[lag.TopicPartition{Topic: name, Partition: n}] = &writer{id: t.TransactionalID}
 			}
 		}
 	}
