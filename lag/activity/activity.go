@@ -112,8 +112,3 @@ func (r *Record) observeMembers(s Sweep) {
 
 // HasMembers reports whether the group had members when that was last known. A failed description removes no member.
 func (r *Record) HasMembers() bool { return !r.Joined.IsZero() }
-
-// Crashes reports whether members keep joining without a commit.
-func (r *Record) Crashes() bool {
-	return r.Starts >= CrashLoop && r.Read.Sub(r.Active) <= LongestBackoff
-}

@@ -59,6 +59,12 @@ func (m *Group) observeStart(members int, at time.Time) {
 	}
 }
 
+// crashes reports whether members keep joining without a commit.
+func (g *Guesser) crashes() bool {
+	seen := &g.tracked.seen
+	return seen.Starts >= activity.CrashLoop && g.now.Sub(seen.Active) <= activity.LongestBackoff
+}
+
 // outlivedTest reports whether the group has worked for longer than a test does.
 func (g *Guesser) outlivedTest() bool { return max(g.rhythm.Total, g.tracked.seen.Served) >= briefRun }
 
@@ -94,7 +100,7 @@ func (g *Guesser) Duty(expectedFor time.Duration) lag.Duty {
 		return lag.DutyExpected
 	case proven:
 		return lag.DutyLapsed
-	case m.seen.Crashes():
+	case g.crashes():
 		return lag.DutyTrying
 	case worked && recent:
 		return lag.DutyLikely

@@ -92,7 +92,7 @@ func (g *Guesser) knownEarly(presence cadence.Presence) bool {
 	}
 	// A job commits once it has members. The members of a failing service do not.
 	hadTimeToStart := m.seen.HasMembers() && now.Sub(m.seen.Joined) >= activity.StartingUp
-	if failsToStart := m.seen.Crashes() || hadTimeToStart; failsToStart && prompt {
+	if failsToStart := g.crashes() || hadTimeToStart; failsToStart && prompt {
 		return true
 	}
 	neverPaused := len(m.topics) > 0 && g.rhythm.Habit(presence).Longest <= cadence.ShortWait

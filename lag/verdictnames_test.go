@@ -12,7 +12,7 @@ import (
 // Reasons and Verdicts list every constant of their type, once.
 func TestListsOfReasonsAndVerdictsAreComplete(t *testing.T) {
 	declared := map[string][]string{}
-	file, err := parser.ParseFile(token.NewFileSet(), "verdict.go", nil, 0)
+	file, err := parser.ParseFile(token.NewFileSet(), "verdictnames.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
