@@ -129,7 +129,7 @@ func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartit
 	if c.result.Rhythm.Declared {
 		c.applyDeclaration(row, &s)
 	}
-	s.stalled = !row.HasUnread && p.Held(c.tracker.settings.Policy.HeldAfter) // otherwise no state depends on it
+	s.stalled = !row.HasUnread && p.Held(c.tracker.settings.Policy.HeldAfter)
 	row.State, row.Waits = s.state(), s.waitsForTransaction()
 	m.records.DiscountMarker(row, &s.Range, c.view.Period)
 	atWork := row.State == lag.StateConsuming && m.atWork(s.Position())

@@ -42,12 +42,18 @@ func (t *Tracker) Readers(s *lag.Sample, g *lag.Group) iter.Seq2[string, Reader]
 	}
 }
 
-// On returns how the group reads the reader's topic. It drops what is known about an earlier topic of that name.
-func (r *Reader) On(s *lag.Sample, topic *lag.Topic) (readership lag.Readership, readUncommitted bool) {
+// on returns the state before the sample, unless that belongs to an earlier topic of the same name.
+func (r *Reader) on(topic *lag.Topic) *topicCommitsTracker {
 	if lag.Recreated(r.before.id, topic.ID) {
-		r.before = &noCommits
+		return &noCommits
 	}
-	return r.before.readership, r.configuredUncommitted || s.Ended.Sub(r.before.uncommitted) < readUncommittedRetention
+	return r.before
+}
+
+// Reads returns how the group reads the reader's topic.
+func (r *Reader) Reads(s *lag.Sample, topic *lag.Topic) (readership lag.Readership, readUncommitted bool) {
+	before := r.on(topic)
+	return before.readership, r.configuredUncommitted || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
 }
 
 // live reports whether a group has members or was recently active.
@@ -80,9 +86,9 @@ type Wait struct {
 	Records                    readable.Lag
 }
 
-// Wait returns a reader's wait on a partition. It follows Reader.On, and committed includes Reader.Shift.
-func (t *Tracker) Wait(s *lag.Sample, r *Reader, partition int32, committed lag.Offset) Wait {
-	before := r.before.commit(partition)
+// Wait returns a reader's wait on a partition. committed includes Reader.Shift.
+func (t *Tracker) Wait(s *lag.Sample, r *Reader, topic *lag.Topic, partition int32, committed lag.Offset) Wait {
+	before := r.on(topic).commit(partition)
 	if before == nil {
 		return Wait{}
 	}

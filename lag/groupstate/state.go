@@ -13,7 +13,7 @@ type stateInputs struct {
 	unchangedTooLong bool // the committed offset is unchanged for longer than the group may take
 	waitedTooLong    bool // there was something to read for that long
 	works            bool // the committed offset was seen to move, or with nothing to read
-	stalled          bool // a transaction holds the partition for longer than normal
+	stalled          bool // there is nothing to read, and a transaction holds the partition for longer than normal
 
 	empty        bool // the group has no members
 	left         bool // the group has left the topic

@@ -73,14 +73,14 @@ func (p *Planner) eachUnread(s *lag.Sample, readers map[string][]reader, f func(
 
 // eachUnreadOn is eachUnread for one group on one topic.
 func (p *Planner) eachUnreadOn(s *lag.Sample, topic *lag.Topic, r *reader, u *unread, f func(*unread)) {
-	readership, readUncommitted := r.On(s, topic)
+	readership, readUncommitted := r.Reads(s, topic)
 	u.topic, u.readership, u.limits = topic, readership, lag.Limits{}
 	if !p.records.DeniesRead(topic) {
 		u.limits = r.earlyLimits(topic)
 	}
 	for _, c := range r.Commits {
 		if committed, known := c.Offset.Get(); known && u.locate(topic.Partition(c.Partition), committed+r.Shift) {
-			u.wait = p.groups.Wait(s, &r.Reader, c.Partition, u.committed)
+			u.wait = p.groups.Wait(s, &r.Reader, topic, c.Partition, u.committed)
 			u.readUncommitted = readUncommitted || committed > u.view.LastStable.OrZero()
 			f(u)
 		}
