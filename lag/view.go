@@ -115,6 +115,16 @@ func (v *View) HidesTransactionLog() bool {
 	return v.LogAccess == LogAbsent && len(v.TransactionalIDs.value) > 0
 }
 
+// Topic returns a topic of the view, or nil.
+func (v *View) Topic(name string) *TopicView {
+	return sorted.Find(v.Topics, name, func(t *TopicView) string { return t.Name })
+}
+
+// Group returns a group of the view, or nil.
+func (v *View) Group(name string) *GroupView {
+	return sorted.Find(v.Groups, name, func(g *GroupView) string { return g.Name })
+}
+
 // AllPartitions yields each partition with its topic.
 func (v *View) AllPartitions(yield func(*TopicView, *PartitionView) bool) {
 	for i := range v.Topics {
@@ -186,20 +196,10 @@ func ObservedTime(from, to time.Time, period time.Duration) time.Duration {
 	return 0
 }
 
-// Topic returns a topic of the view, or nil.
-func (v *View) Topic(name string) *TopicView {
-	return sorted.Find(v.Topics, name, func(t *TopicView) string { return t.Name })
-}
-
 // Later returns the later of two times.
 func Later(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
 	}
 	return a
-}
-
-// Group returns a group of the view, or nil.
-func (v *View) Group(name string) *GroupView {
-	return sorted.Find(v.Groups, name, func(g *GroupView) string { return g.Name })
 }
