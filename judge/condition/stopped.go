@@ -55,7 +55,7 @@ func findStopped(s *evaluation) {
 			s.excuseUnmeasured(h, stop)
 			continue
 		}
-		if waiting := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.mayBeLate(row) }); len(waiting) > 0 {
+		if waiting := rows(h.TopicView, s.mayBeLate); len(waiting) > 0 {
 			c := s.ofStop(h, waiting, suspects[h.Group])
 			c.Excused = true
 			if !slices.ContainsFunc(waiting, func(row *lag.GroupPartitionView) bool { return row.RecordSeen }) {

@@ -46,7 +46,10 @@ func (t *Tracker) Observe(view *lag.View, s *lag.Sample) {
 		topic.BelowSeconds, topic.ObservedSeconds = tracked.State.belowSeconds, tracked.State.observedSeconds
 	}
 	for _, tracked := range t.topics.All() {
-		for i := 0; t.topics.Missing(tracked) && i < len(tracked.Partitions); i++ {
+		if !t.topics.Missing(tracked) {
+			continue
+		}
+		for i := range tracked.Partitions {
 			tracked.Partitions[i].closeInterval(view.Ended, view.Period)
 		}
 	}
