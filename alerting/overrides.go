@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 )
 
@@ -43,9 +44,7 @@ func kindsOf(setting string) (first *condition.Kind, alerts string) {
 	kinds := slices.DeleteFunc(condition.Kinds(), func(k *condition.Kind) bool { return k.Setting != setting })
 	var names []string
 	for _, k := range kinds {
-		if !slices.Contains(names, k.Alert) {
-			names = append(names, k.Alert)
-		}
+		names = slicesx.AppendNew(names, k.Alert)
 	}
 	return kinds[0], strings.Join(names, "|")
 }

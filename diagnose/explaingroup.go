@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
@@ -344,9 +345,7 @@ func (r *reporter) explainOwners(f *Group) {
 		if p.Owner.InstanceID != "" { // Kafka keeps a static member's first address
 			text = fmt.Sprintf("%s (instance %s)", quote.Name(p.Owner.ClientID), quote.Name(p.Owner.InstanceID))
 		}
-		if !slices.Contains(owners, text) {
-			owners = append(owners, text)
-		}
+		owners = slicesx.AppendNew(owners, text)
 	}
 	switch {
 	case len(owners) > 0:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/internal/text"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -44,11 +45,7 @@ func (r *reporter) addEvidence(t *transactionDraft, b *lag.Blocker) {
 	e, gathered := r.evidence[b]
 	t.continued = t.continued || b.Continued
 	t.mayHoldCommitted = t.mayHoldCommitted || advice.EndsCommitted(&e)
-	for _, c := range e.Elsewhere {
-		if !slices.Contains(t.elsewhere, c) {
-			t.elsewhere = append(t.elsewhere, c)
-		}
-	}
+	t.elsewhere = slicesx.AppendNew(t.elsewhere, e.Elsewhere...)
 	unexamined := e.Reason == lag.OutcomeStoppedEarly
 	replacesVerdict := gathered && b.Reason == lag.ReasonAPIMissing
 	if relevant := b.Verdict.NeedsRepair() || advice.SuggestsCommit(&e) || unexamined || replacesVerdict; !relevant {
@@ -66,10 +63,7 @@ func (r *reporter) addEvidence(t *transactionDraft, b *lag.Blocker) {
 		t.probableEnds = append(t.probableEnds, offset)
 	}
 	for _, fact := range e.Facts {
-		fact = quote.Printable(fact)
-		if !slices.Contains(t.Evidence, fact) {
-			t.Evidence = append(t.Evidence, fact)
-		}
+		t.Evidence = slicesx.AppendNew(t.Evidence, quote.Printable(fact))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -72,9 +73,8 @@ func otherSidecars(g *lag.GroupView) string {
 	const membersNamed = 3
 	var members []string
 	for _, m := range g.MemberList {
-		member := quote.Name(cmp.Or(m.InstanceID, strings.TrimPrefix(m.Host, "/")))
-		if m.OutOfScope && !slices.Contains(members, member) {
-			members = append(members, member)
+		if m.OutOfScope {
+			members = slicesx.AppendNew(members, quote.Name(cmp.Or(m.InstanceID, strings.TrimPrefix(m.Host, "/"))))
 		}
 	}
 	switch {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/judge/advice"
 	"github.com/lso-exporter/lso-exporter/judge/grant"
 )
@@ -37,11 +38,7 @@ type fix struct {
 
 // add merges another fix into this one.
 func (x *fix) add(other fix) {
-	for _, step := range other.steps {
-		if !slices.Contains(x.steps, step) {
-			x.steps = append(x.steps, step)
-		}
-	}
+	x.steps = slicesx.AppendNew(x.steps, other.steps...)
 	for _, g := range other.grants {
 		at := slices.IndexFunc(x.grants, func(known allowance) bool { return known.permission == g.permission })
 		if at < 0 {

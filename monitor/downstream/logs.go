@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/recovery/logread"
 )
@@ -56,9 +57,7 @@ func ReadLogs(ctx context.Context, cluster *logread.Cluster, first, view *lag.Vi
 			l.incomplete = err
 		}
 		for id, p := range producers[tp].ByID {
-			if !slices.Contains(l.topics[id], tp.Topic) {
-				l.topics[id] = append(l.topics[id], tp.Topic)
-			}
+			l.topics[id] = slicesx.AppendNew(l.topics[id], tp.Topic)
 			l.written[tp.Topic] = lag.Later(l.written[tp.Topic], time.UnixMilli(p.LastTimestamp))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/history"
@@ -135,9 +136,7 @@ func (h *History) addResults(ends []lag.EndedHang, now time.Time) (changed []Inc
 	for _, records := range h.results.update(ends) {
 		i := h.incidentOfHang(records, now)
 		i.Records = withRecords(i.Records, records)
-		if !slices.Contains(touched, i) {
-			touched = append(touched, i)
-		}
+		touched = slicesx.AppendNew(touched, i)
 	}
 	h.noteSettled(ends, before)
 	for _, i := range h.ended {
