@@ -2,7 +2,7 @@ package lag
 
 import "time"
 
-// Sweep is the part of a sample that passes to its view unchanged.
+// Sweep is the part of a sample that passes to its view. The view only adds inconsistent offsets to Missed.
 type Sweep struct {
 	// Started and Ended are the sweep's start and end times.
 	Started, Ended time.Time

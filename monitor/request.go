@@ -16,9 +16,8 @@ import (
 // Limits of a request to a running exporter.
 const (
 	remoteTimeout = 30 * time.Second
-	// largestResponse ends an endless response. A report takes about 3 kB for each transaction or group in
-	// trouble, and 300 bytes for each partition of such a group. So one on 20,000 transactions that block
-	// 5,000 groups in 100,000 partitions needs less than half of this.
+	// largestResponse ends an endless response. The demo's report takes about 5 kB for each transaction or group
+	// that it lists, with the alerts and conditions. At that size, the limit holds about 50,000 of them.
 	largestResponse = 256 << 20
 	// largestRefusal holds the names of all clusters of an exporter.
 	largestRefusal = 128 << 10

@@ -15,7 +15,7 @@ type pendingTracker struct {
 	// until is the HWM of the group's coordinator partition when the commit was first
 	// seen. Once the LSO reaches it, any pending commit belongs to a new transaction.
 	until lag.OptionalInt[lag.Offset]
-	// committedOffset is the stable offset at that time. Where __consumer_offsets is hidden,
+	// committed is the stable offset at that time. Where __consumer_offsets is hidden,
 	// a change of it is the only sign of a new transaction.
 	committed lag.OptionalInt[lag.Offset]
 	seen      uint64 // the last sweep that saw it

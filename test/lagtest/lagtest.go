@@ -94,7 +94,6 @@ func AssignedTo(member int, topics ...string) lag.Optional[[]lag.TopicAssignment
 // Seconds returns a duration.
 func Seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// Show renders a value, - for an unknown one.
 // Show returns a value as text, or "-" if it is unknown.
 func Show[T lag.Int](o lag.OptionalInt[T]) string {
 	if v, ok := o.Get(); ok {
