@@ -14,7 +14,7 @@ type Transactions struct {
 	// CensusInterval is the minimum time between two counts of transactional IDs.
 	CensusInterval time.Duration
 	// Applications maps transactional IDs to applications; never nil.
-	Applications *Applications
+	Applications *NamingPatterns
 	// Durations replaces the learned transaction duration of matching applications.
 	Durations Cadences
 	// Outcomes enables the reads that determine the outcome of a hanging transaction.
@@ -48,7 +48,7 @@ var transactionSettings = []setting{
 	duration("transactions.census_interval", "transactions.census-interval", "Minimum time between two counts of transactional IDs.",
 		func(c *Config) *time.Duration { return &c.Transactions.CensusInterval }, time.Minute, 24*time.Hour),
 	applications("transactions.applications", "transactions.applications", "Patterns that derive the `application` label from a transactional ID. The first match applies. An entry is a regular expression with one capture group, or one of `streams`, `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without digits). Unmatched IDs become `other`. So do names beyond 200 within two days, in ID counts and transaction log metrics.",
-		func(c *Config) **Applications { return &c.Transactions.Applications }),
+		func(c *Config) **NamingPatterns { return &c.Transactions.Applications }),
 	cadences("transactions.durations", "transactions.durations", "Transaction durations that replace the learned ones. Each entry is a regular expression for the `application` label and a duration, such as `sessions 10m`. The first matching entry applies. A transaction may take 1.5 times that duration.",
 		func(c *Config) *Cadences { return &c.Transactions.Durations }),
 

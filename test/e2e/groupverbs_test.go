@@ -150,7 +150,7 @@ func (s *stage) setObjective(_ context.Context, _ *scenario.Play, limits []strin
 }
 
 // defaultApplications returns the default application patterns.
-func defaultApplications() (*config.Applications, error) {
+func defaultApplications() (*config.NamingPatterns, error) {
 	loaded, err := config.Load(config.Sources{Environment: []string{"LSO_EXPORTER_KAFKA_BROKERS=127.0.0.1:9092"}})
 	if err != nil {
 		return nil, err

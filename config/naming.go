@@ -59,7 +59,7 @@ var builtinPatterns = map[string][]string{
 var defaultPatterns = []string{"streams", "flink", "kubernetes", "connect", "spring", "plain"}
 
 // defaultApplications compiles defaultPatterns once, because the flags of every command need them.
-var defaultApplications = sync.OnceValue(func() *Applications {
+var defaultApplications = sync.OnceValue(func() *NamingPatterns {
 	a, err := parseApplications(defaultPatterns)
 	if err != nil {
 		panic("config: a built-in pattern " + err.Error())
@@ -67,8 +67,8 @@ var defaultApplications = sync.OnceValue(func() *Applications {
 	return a
 })
 
-// Applications maps transactional IDs to application names. It is immutable.
-type Applications struct {
+// NamingPatterns maps transactional IDs to application names. It is immutable.
+type NamingPatterns struct {
 	patterns []applicationPattern
 }
 
@@ -79,8 +79,8 @@ type applicationPattern struct {
 }
 
 // parseApplications compiles the entries of the setting.
-func parseApplications(entries []string) (*Applications, error) {
-	a := &Applications{}
+func parseApplications(entries []string) (*NamingPatterns, error) {
+	a := &NamingPatterns{}
 	for _, text := range entries {
 		p := applicationPattern{text: text}
 		expressions, ready := builtinPatterns[text]
@@ -106,13 +106,13 @@ func parseApplications(entries []string) (*Applications, error) {
 
 // Of returns the application of a transactional ID: the capture group of the first
 // matching pattern.
-func (a *Applications) Of(id string) string { return a.without("", id) }
+func (a *NamingPatterns) Of(id string) string { return a.without("", id) }
 
 // formerName returns the application that a transactional ID had in release 0.5.0.
-func (a *Applications) formerName(id string) string { return a.without(withHex, id) }
+func (a *NamingPatterns) formerName(id string) string { return a.without(withHex, id) }
 
 // without returns the application of a transactional ID, and ignores one built-in expression.
-func (a *Applications) without(ignored, id string) string {
+func (a *NamingPatterns) without(ignored, id string) string {
 	hasName := !nameless.MatchString(id)
 	for _, p := range a.patterns {
 		builtin := builtinPatterns[p.text]
@@ -132,7 +132,7 @@ func (a *Applications) without(ignored, id string) string {
 }
 
 // applications declares a list of application patterns.
-func applications(key, flag, help string, field func(*Config) **Applications) setting {
+func applications(key, flag, help string, field func(*Config) **NamingPatterns) setting {
 	return setting{
 		key: key, flag: flag, help: help, kind: patternList,
 		set: func(c *Config, texts []string) error {
