@@ -29,6 +29,9 @@ type Config struct {
 	Sweep      Sweep
 	Collectors Collectors
 
+	// applications is read through Declared.
+	applications applications
+
 	Transactions Transactions
 	GroupStates  GroupStates
 	Audit        Audit

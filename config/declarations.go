@@ -2,8 +2,11 @@ package config
 
 import (
 	"regexp"
+	"slices"
 	"sync"
 	"time"
+
+	"github.com/lso-exporter/lso-exporter/internal/slicesx"
 )
 
 // A declaration is one entry of a list that applies to the names that it matches.
@@ -18,8 +21,9 @@ type declaration interface {
 // A sweep asks several times about every group, and 1,000 patterns for 20,000 groups take a second each
 // time. So the list and its copies remember which entries match a name.
 type Declarations[E declaration] struct {
-	entries []E
-	matches *matchCache
+	entries  []E
+	byPrefix prefixIndex
+	matches  *matchCache
 }
 
 // Declare returns the list of some entries.
@@ -27,7 +31,11 @@ func Declare[E declaration](entries ...E) Declarations[E] {
 	if len(entries) == 0 {
 		return Declarations[E]{}
 	}
-	return Declarations[E]{entries, new(matchCache)}
+	byPrefix := prefixIndex{positions: make(map[string][]int)}
+	for i, entry := range entries {
+		byPrefix.add(entry.pattern(), i)
+	}
+	return Declarations[E]{entries, byPrefix, new(matchCache)}
 }
 
 // Entries returns the entries in order. The caller must not modify them.
@@ -46,14 +54,44 @@ func (d Declarations[E]) matching(name string) []int {
 	if len(d.entries) == 0 {
 		return nil
 	}
-	return d.matches.get(name, func() (positions []int) {
-		for i, entry := range d.entries {
-			if entry.pattern().MatchString(name) {
-				positions = append(positions, i)
-			}
+	return d.matches.get(name, func() []int { return d.match(name) })
+}
+
+// match is matching without the cache.
+func (d Declarations[E]) match(name string) []int {
+	var positions []int
+	for _, i := range d.byPrefix.candidates(name) {
+		if d.entries[i].pattern().MatchString(name) {
+			positions = append(positions, i)
 		}
-		return positions
-	})
+	}
+	return positions
+}
+
+// A prefixIndex has the positions of patterns by the text with which all their names begin. Most patterns begin
+// with the name of an application, so few have to be tried.
+type prefixIndex struct {
+	positions map[string][]int
+	lengths   []int // of the prefixes
+}
+
+func (x *prefixIndex) add(pattern *regexp.Regexp, position int) {
+	var prefix string
+	if unanchored, err := regexp.Compile(bare(pattern)); err == nil { // an anchor can hide the prefix
+		prefix, _ = unanchored.LiteralPrefix()
+	}
+	x.positions[prefix], x.lengths = append(x.positions[prefix], position), slicesx.AppendNew(x.lengths, len(prefix))
+}
+
+// candidates returns the positions of the patterns that may match a name, in order.
+func (x prefixIndex) candidates(name string) (positions []int) {
+	for _, length := range x.lengths {
+		if length <= len(name) {
+			positions = append(positions, x.positions[name[:length]]...)
+		}
+	}
+	slices.Sort(positions)
+	return positions
 }
 
 // A matchCache begins a new period at the first of these limits, so that the names of deleted groups do not pile up.

@@ -22,7 +22,8 @@ func (c counted) pattern() *regexp.Regexp {
 func TestANameIsMatchedOnceWhileItIsInUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tries := 0
-		list := Declare(counted{regexp.MustCompile(`^a`), &tries}, counted{regexp.MustCompile(`b$`), &tries})
+		list := Declare(counted{regexp.MustCompile(`^[aA].*`), &tries}, counted{regexp.MustCompile(`.*b$`), &tries}) // without a prefix
+		tries = 0
 		const sweeps, interval = 1000, 10 * time.Second
 		for sweep := range sweeps {
 			for name, want := range map[string]int{"ab": 0, "b": 1, "c": -1, fmt.Sprint("test-", sweep): -1} {

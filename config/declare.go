@@ -168,12 +168,7 @@ func expression(key, flag, help string, field func(*Config) **regexp.Regexp, req
 				*field(c) = nil
 				return nil
 			}
-			for _, text := range texts {
-				if _, err := wholeName(text); err != nil {
-					return err
-				}
-			}
-			re, err := wholeName(strings.Join(texts, "|"))
+			re, err := anyOf(texts)
 			*field(c) = re
 			return err
 		},

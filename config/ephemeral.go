@@ -10,36 +10,54 @@ import (
 // defaultEphemeralPatterns are the default of alerts.ephemeral_groups: Kafka's tools, and names with a UUID.
 var defaultEphemeralPatterns = []string{`(console|perf)-consumer-.*`, `.*[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}.*`}
 
-// EphemeralGroups returns the tests for lag.Policy.Ephemeral and lag.Policy.PerhapsEphemeral. Both are nil
-// if alerts.ephemeral_groups is empty.
+// ephemeralPatterns are the parts of alerts.ephemeral_groups. Each is nil if it is empty.
+type ephemeralPatterns struct{ all, own, defaults *regexp.Regexp }
+
+// Ephemeral reports whether a group may leave for good.
 //
-// The operator's own patterns always apply. The default ones are a guess, so a declaration of the exact name
-// overrules them, and a wider declaration leaves them in doubt.
-func (c Config) EphemeralGroups() (ephemeral, inDoubt func(group string) bool) {
-	all, declared := c.Alerts.EphemeralGroups, c.GroupStates.CommitIntervals
-	if all == nil {
-		return nil, nil
+// The operator's own patterns apply unless the group has an entry. The default ones are a guess, so a
+// declaration of the exact name overrules them, and a wider declaration leaves them in doubt.
+func (d *Declared) Ephemeral(group string) bool {
+	if !matches(d.ephemeral.all, group) {
+		return false
 	}
-	own := withoutDefaultPatterns(all)
-	ephemeral = func(group string) bool {
-		return all.MatchString(group) && (own.MatchString(group) || !declared.spellsOut(group))
+	a := d.OfGroup(group)
+	if a == nil && matches(d.ephemeral.own, group) {
+		return true
 	}
-	inDoubt = func(group string) bool { return declared.Of(group) > 0 && !own.MatchString(group) }
-	return ephemeral, inDoubt
+	spelledOut := a != nil && matchesWithoutWildcards(a.Groups, group) || d.intervals.spellsOut(group)
+	return matches(d.ephemeral.defaults, group) && !spelledOut
 }
 
-// withoutDefaultPatterns returns the operator's own part of alerts.ephemeral_groups. A list replaces the
+// PerhapsEphemeral reports whether only the default patterns make an Ephemeral group so, against its declaration.
+func (d *Declared) PerhapsEphemeral(group string) bool {
+	return d.OfGroup(group) != nil || d.intervals.Of(group) > 0 && !matches(d.ephemeral.own, group)
+}
+
+// matches reports whether a pattern, which may be nil, matches a name.
+func matches(pattern *regexp.Regexp, name string) bool {
+	return pattern != nil && pattern.MatchString(name)
+}
+
+// splitEphemeral finds the operator's own part of alerts.ephemeral_groups. A list replaces the
 // default, so the manual advises to copy the default patterns into it. They remain a guess there.
-func withoutDefaultPatterns(all *regexp.Regexp) *regexp.Regexp {
+func splitEphemeral(all *regexp.Regexp) ephemeralPatterns {
+	if all == nil {
+		return ephemeralPatterns{}
+	}
+	var found []string
 	alternatives := "|" + bare(all) + "|"
 	for _, pattern := range defaultEphemeralPatterns {
-		alternatives = strings.ReplaceAll(alternatives, "|"+pattern+"|", "|")
+		if strings.Contains(alternatives, "|"+pattern+"|") {
+			found, alternatives = append(found, pattern), strings.ReplaceAll(alternatives, "|"+pattern+"|", "|")
+		}
 	}
 	own, err := wholeName(strings.TrimSuffix(alternatives[1:], "|"))
-	if err != nil {
-		return all // the text was no alternative of its own
+	if err != nil || found == nil {
+		return ephemeralPatterns{all: all, own: all} // no default pattern is an alternative of its own
 	}
-	return own
+	defaults, _ := anyOf(found) // they are valid
+	return ephemeralPatterns{all, own, defaults}
 }
 
 // spellsOut reports whether some entry has a name itself, and not only a wildcard for it.

@@ -40,11 +40,11 @@ func TestOnlyTheOperatorsOwnPatternsOverruleADeclaration(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ephemeral, inDoubt := Config{Alerts: Alerts{EphemeralGroups: all}, GroupStates: GroupStates{CommitIntervals: Cadences{Declare(entries...)}}}.EphemeralGroups()
+		d := Config{Alerts: Alerts{EphemeralGroups: all}, GroupStates: GroupStates{CommitIntervals: Cadences{Declare(entries...)}}}.Declared()
 		got := "nothing"
-		if !ephemeral(group) {
+		if !d.Ephemeral(group) {
 			got = "page"
-		} else if inDoubt(group) {
+		} else if d.PerhapsEphemeral(group) {
 			got = "ticket"
 		}
 		if got != c.want {

@@ -102,6 +102,8 @@ func (f *file) section(path string, node *yaml.Node) {
 		}
 		f.lines[cmp.Or(s.key, key)] = line
 		switch {
+		case s.kind == applicationList:
+			f.entryList(s, line, value)
 		case isSetting:
 			f.value(s, line, value)
 		case value.Kind == yaml.MappingNode:
@@ -206,7 +208,7 @@ func wrongType(k kind, node *yaml.Node) string {
 		return fmt.Sprintf("must be a single %s, not a list", k.name)
 	case isNull(node):
 		return "must have a value; remove the key to use the default"
-	case tag != k.tag && k != boolKind && k != durationKind && !decimal.MatchString(node.Value):
+	case tag != k.tag && k != boolKind && k != durationKind && k != numberKind && !decimal.MatchString(node.Value):
 		return fmt.Sprintf("is read as %s by YAML, not as text; put it in quotes", strings.TrimPrefix(tag, "!!"))
 	}
 	return ""

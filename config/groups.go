@@ -59,13 +59,6 @@ func groupAlternatives(key, flag, help string, fields func(*GroupStates) (**rege
 	return s
 }
 
-// Fixed reports whether StillAfter applies to a group whatever cadence is learned for it.
-// That is so if the operator lowered StillAfter and declared no interval for the group. Raising it
-// never makes an alert fire earlier.
-func (g GroupStates) Fixed(group string) bool {
-	return g.StillAfter < defaults.StillAfter && g.CommitIntervals.Of(group) == 0
-}
-
 var groupSettings = []setting{
 	duration("groups.still_after", "groups.still-after", "How long a group may have records to read without committing before it is stopped. Learned cadence extends it, unless it is below the default.",
 		func(c *Config) *time.Duration { return &c.GroupStates.StillAfter }, time.Second, 24*time.Hour),

@@ -60,6 +60,8 @@ type assignment struct {
 	literal bool
 	// fallback marks a name from a client properties file; see applyScopeDefaults.
 	fallback bool
+	// entries has the lines of the setting applications, if it comes from a file.
+	entries []writtenEntry
 }
 
 // Loaded holds values that are each valid on their own. [Loaded.Validated] checks
@@ -240,7 +242,7 @@ func (l *Loaded) assign(a assignment) *Problem {
 	case (a.literal || a.setting.kind.host) && !a.setting.kind.secret && inQuotes.MatchString(inline(a.texts)):
 		err = errors.New(quotesFault)
 	case len(a.texts) > maxEntries:
-		err = fmt.Errorf("has more than %d entries; shorten the list", maxEntries)
+		err = errTooManyEntries
 	case a.literal && a.setting.secret != nil:
 		*a.setting.secret(&l.config) = NewSecret(a.texts[0])
 	default:
@@ -259,6 +261,9 @@ func (l *Loaded) assign(a assignment) *Problem {
 		}
 		if referred || a.literal {
 			fault = quoted.ReplaceAllLiteralString(fault, "…")
+		}
+		if e, ofEntry := errors.AsType[*entryError](err); ofEntry && a.entries != nil {
+			a.origin.Line = e.lineIn(a.entries)
 		}
 		return &Problem{
 			Source: a.origin.Source, Line: a.origin.Line, Key: a.origin.Key,
@@ -317,6 +322,7 @@ func (l *Loaded) validated(connects bool) (Config, error) {
 	}
 	c.resolveTimeouts(complain)
 	c.resolveAlerts(complain)
+	c.checkPageAfter(complain)
 	c.checkScope(complain)
 	c.checkShard(complain)
 	c.checkMemberLabels(complain)

@@ -132,6 +132,7 @@ var otherValues = map[string]struct{ text, yaml string }{
 	"transactions.proof_directory":   {text: "/var/lib/proof"},
 	"transactions.applications":      {text: "streams,team-(.*)-x", yaml: "[streams, team-(.*)-x]"},
 	"alerts.group_lag":               {text: "billing-.* 1000 1m30s,batch - 1h,.* 5 -", yaml: `["billing-.* 1000 1m30s", "batch  - 60m", .* 5 -]`},
+	"applications":                   {text: `{name: "a", groups: "b"}`, yaml: "[{name: a, groups: b}]"},
 	"alerts.ephemeral_groups":        {text: "debug-.*"},
 	"groups.commit_intervals":        {text: "flink-.* 10m,batch 1h", yaml: "[flink-.* 10m, batch 60m]"},
 	"transactions.durations":         {text: "sessions 10m", yaml: "[sessions 10m]"},
@@ -205,7 +206,7 @@ func TestEverySettingFromEverySource(t *testing.T) {
 func TestAMapForAListGetsAValidExample(t *testing.T) {
 	const below = "\n        "
 	for _, s := range settings {
-		if !s.repeatable() {
+		if !s.repeatable() || s.kind == applicationList { // its entries are maps
 			continue
 		}
 		t.Run(s.key, func(t *testing.T) {

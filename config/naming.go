@@ -131,8 +131,8 @@ func (a *NamingPatterns) without(ignored, id string) string {
 	return OtherApplication
 }
 
-// applications declares a list of application patterns.
-func applications(key, flag, help string, field func(*Config) **NamingPatterns) setting {
+// namingPatterns declares a list of application patterns.
+func namingPatterns(key, flag, help string, field func(*Config) **NamingPatterns) setting {
 	return setting{
 		key: key, flag: flag, help: help, kind: patternList,
 		set: func(c *Config, texts []string) error {

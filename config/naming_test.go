@@ -89,7 +89,7 @@ func TestADeclaredDurationAppliesUnderEveryReleasedName(t *testing.T) {
 			}
 			entries = append(entries, entry)
 		}
-		if got := (Transactions{Applications: defaultApplications(), Durations: Cadences{Declare(entries...)}}).DurationOf(c.id); got != c.want {
+		if got := (Transactions{Applications: defaultApplications(), Durations: Cadences{Declare(entries...)}}).listedDuration(c.id); got != c.want {
 			t.Errorf("%s with %q: %v, want %v", c.id, c.entries, got, c.want)
 		}
 	}

@@ -26,7 +26,15 @@ var errPatternSize = fmt.Errorf("is too large: the patterns of a configuration m
 	"use * or + instead of a count, or a prefix instead of many names", text.Number(maxPatternSize))
 
 func (a assignment) hasPatterns() bool {
-	return a.setting.kind == regexpKind || a.setting.kind == patternList
+	return a.setting.kind == regexpKind || a.setting.kind == patternList || a.setting.kind == applicationList
+}
+
+// patterns returns the regular expressions of an assignment that has some.
+func (a assignment) patterns() []string {
+	if a.setting.kind == applicationList {
+		return entryPatterns(a.texts)
+	}
+	return a.texts
 }
 
 // checkPatternSizes returns a problem with the first assignment that exceeds a limit. It compiles nothing.
@@ -40,7 +48,7 @@ func checkPatternSizes(shared []assignment, clusters [][]assignment) Problems {
 		if i < len(shared) {
 			copies = max(1, len(clusters))
 		}
-		for _, entry := range a.texts {
+		for _, entry := range a.patterns() {
 			size := patternSize(entry)
 			written, compiled = written+size, compiled+copies*size
 			switch {

@@ -84,7 +84,7 @@ func yamlValue(s setting, texts []string, references bool) string {
 			text = strings.ReplaceAll(text, "${", "$${")
 		}
 		quoted[i] = text
-		if s.kind != boolKind && s.kind != durationKind || references {
+		if plain := s.kind == boolKind || s.kind == durationKind; s.kind != applicationList && (!plain || references) {
 			quoted[i] = strconv.Quote(text) // YAML has all of Go's escapes
 		}
 	}

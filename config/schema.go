@@ -21,9 +21,7 @@ func Schema() []byte {
 		objects[parent].Properties[name] = objects[s.key]
 	}
 	for _, s := range settings {
-		value := s.schema()
-		value.Description = strings.ReplaceAll(s.help, "`", "")
-		value.Kind, value.MinMillis, value.MaxMillis = s.kind.name, s.least.Milliseconds(), s.most.Milliseconds()
+		value := s.describedSchema()
 		switch texts := s.get(&c); {
 		case s.kind.list:
 			value.Default = encode(append([]string{}, texts...))
@@ -62,6 +60,7 @@ type schemaNode struct {
 	Items       *schemaNode            `json:"items,omitempty"`
 	AnyOf       []*schemaNode          `json:"anyOf,omitempty"`
 	Properties  map[string]*schemaNode `json:"properties,omitempty"`
+	Required    []string               `json:"required,omitempty"`
 	Additional  *bool                  `json:"additionalProperties,omitempty"`
 
 	// Annotations for checks that JSON Schema cannot express. The charts use them.
@@ -77,6 +76,14 @@ func newObject(help string, types ...string) *schemaNode {
 // referencePattern matches a value that is known only after ${NAME} expansion.
 const referencePattern = `\$\{`
 
+// describedSchema returns the forms of the setting's value, with its help and bounds.
+func (s setting) describedSchema() *schemaNode {
+	value := s.schema()
+	value.Description = strings.ReplaceAll(s.help, "`", "")
+	value.Kind, value.MinMillis, value.MaxMillis = s.kind.name, s.least.Milliseconds(), s.most.Milliseconds()
+	return value
+}
+
 // schema returns the forms of the setting's value.
 func (s setting) schema() *schemaNode {
 	matching := func(pattern string) *schemaNode {
@@ -84,6 +91,8 @@ func (s setting) schema() *schemaNode {
 	}
 	scalar := &schemaNode{Type: []string{"string", "integer"}}
 	switch {
+	case s.kind == applicationList:
+		return entrySchema()
 	case s.repeatable():
 		if s.kind.list {
 			scalar.Type = []string{"string"}

@@ -54,6 +54,9 @@ var (
 	hostKind     = kind{name: "text", tag: "!!str", host: true}
 	addressList  = kind{name: "list of addresses", tag: "!!str", list: true, host: true}
 
+	numberKind      = kind{name: "number", tag: "!!int"}
+	applicationList = kind{name: "list of applications", tag: "!!map", list: true}
+
 	pathKind      = kind{name: "path", tag: "!!str"}
 	mappingList   = kind{name: "list of address pairs", tag: "!!str", list: true, mapping: true}
 	textList      = kind{name: "list of texts", tag: "!!str", list: true}
@@ -135,6 +138,8 @@ func (s setting) entries(text string) []string {
 	switch {
 	case s.kind == addressList:
 		return splitList(addressGap.ReplaceAllString(withoutListSyntax(text), "$1,$2"))
+	case s.kind == applicationList && strings.TrimSpace(text) != "":
+		return []string{text} // it is YAML
 	case s.kind.list:
 		return splitList(text)
 	}

@@ -35,6 +35,7 @@ var sections = []section{
 var settings = slices.Concat(
 	generalSettings,
 	scrapeSettings,
+	applicationSettings,
 	kafkaSettings,
 	timeoutSettings,
 	tlsSettings,

@@ -23,10 +23,10 @@ type Transactions struct {
 	ProofDirectory string
 }
 
-// DurationOf returns the declared transaction duration of a transactional ID, or 0. An entry applies to
+// listedDuration returns the duration that transactions.durations gives a transactional ID, or 0. An entry applies to
 // the name of the ID's application, and to the name that release 0.5.0 derived. An entry that matches
 // only the present name takes precedence.
-func (t Transactions) DurationOf(id string) time.Duration {
+func (t Transactions) listedDuration(id string) time.Duration {
 	entries := t.Durations.entries
 	if len(entries) == 0 {
 		return 0 // the names are slow to derive
@@ -47,7 +47,7 @@ var transactionSettings = []setting{
 
 	duration("transactions.census_interval", "transactions.census-interval", "Minimum time between two counts of transactional IDs.",
 		func(c *Config) *time.Duration { return &c.Transactions.CensusInterval }, time.Minute, 24*time.Hour),
-	applications("transactions.applications", "transactions.applications", "Patterns that derive the `application` label from a transactional ID. The first match applies. An entry is a regular expression with one capture group, or one of `streams`, `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without digits). Unmatched IDs become `other`. So do names beyond 200 within two days, in ID counts and transaction log metrics.",
+	namingPatterns("transactions.applications", "transactions.applications", "Patterns that derive the `application` label from a transactional ID. The first match applies. An entry is a regular expression with one capture group, or one of `streams`, `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without digits). Unmatched IDs become `other`. So do names beyond 200 within two days, in ID counts and transaction log metrics.",
 		func(c *Config) **NamingPatterns { return &c.Transactions.Applications }),
 	cadences("transactions.durations", "transactions.durations", "Transaction durations that replace the learned ones. Each entry is a regular expression for the `application` label and a duration, such as `sessions 10m`. The first matching entry applies. A transaction may take 1.5 times that duration.",
 		func(c *Config) *Cadences { return &c.Transactions.Durations }),

@@ -10,12 +10,25 @@ import (
 func (c Config) UnappliedPatterns(groups []string) []string {
 	written := c.GroupStates.written
 	return slices.Concat(
+		unappliedEntries(applicationsKey, c.applications.groups, claim.text, groups),
 		unappliedEntries("groups.commit_intervals", c.GroupStates.CommitIntervals.Declarations, Cadence.text, groups),
 		unappliedEntries("alerts.group_lag", c.Alerts.GroupLag, LagObjective.String, groups),
 		written.commitsLastRecord.unmatched("groups.commits_last_record", groups),
 		written.readsPartially.unmatched("groups.reads_partially", groups),
 		written.readUncommitted.unmatched("groups.read_uncommitted", groups),
 	)
+}
+
+// UnmatchedProducers returns a sentence for each entry whose transactional_ids give none of some applications
+// its name.
+func (c Config) UnmatchedProducers(applications map[string]bool) (sentences []string) {
+	for _, entry := range c.applications.ids.entries {
+		if !applications[entry.application.Name] {
+			sentences = append(sentences, fmt.Sprintf("%s: the entry %s applies to no transactional ID; unless the producer is not deployed yet, "+
+				"correct it: a pattern is a regular expression that must match the whole ID, and the first matching entry applies", applicationsKey, quote(entry.text())))
+		}
+	}
+	return sentences
 }
 
 // unappliedEntries examines a list of declarations. textOf returns an entry as the operator wrote it.

@@ -118,6 +118,18 @@ func wholeName(text string) (*regexp.Regexp, error) {
 	return whole, nil
 }
 
+// anyOf compiles the union of some expressions for whole names.
+func anyOf(texts []string) (*regexp.Regexp, error) {
+	if len(texts) > 1 { // each must be valid by itself
+		for _, text := range texts {
+			if _, err := wholeName(text); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return wholeName(strings.Join(texts, "|"))
+}
+
 // bare returns the text that wholeName compiled.
 func bare(re *regexp.Regexp) string {
 	return strings.TrimSuffix(strings.TrimPrefix(re.String(), "^(?s:"), ")$")
@@ -125,6 +137,8 @@ func bare(re *regexp.Regexp) string {
 
 // maxEntries limits the length of a list.
 const maxEntries = 1000
+
+var errTooManyEntries = fmt.Errorf("has more than %d entries; shorten the list", maxEntries)
 
 // splitList splits at commas, except those that are escaped or inside the
 // brackets of a regular expression, as in \d{1,3}. A trailing comma is ignored.

@@ -13,6 +13,11 @@ type GroupView struct {
 	MemberList   []Member // as in the sample
 	SeemsEmpty   bool     // see Empty
 
+	// Application is the name of the group's declared application, or empty.
+	Application string
+	// Declared means that the group has such an application or a configured commit interval, so it must run.
+	Declared bool
+
 	// Assignment is that of the sample. It refers to MemberList.
 	Assignment Optional[[]TopicAssignment]
 
@@ -143,6 +148,9 @@ type GroupTopicView struct {
 	// Left means that no member is assigned the topic, and that a changed subscription can explain that.
 	// Its records then count as no lag and no backlog.
 	Left bool
+	// RelievedBy is the group whose turn it is on the topic, if the group has no members and its application's
+	// groups take turns. It is set with ReadershipRelieved.
+	RelievedBy string
 	// Attendance says whether a consumer may have read records that the group has not committed.
 	Attendance Attendance
 	// WorkedFor is the time from the first to the last sweep in which the group committed here, or had

@@ -69,6 +69,11 @@ func orAlways[A, R any](f func(A) R, result R) func(A) R {
 // Policy holds what the operator knows about applications. The zero value of each
 // field selects its default.
 type Policy struct {
+	// Applications are the declared applications, by name.
+	Applications []Application
+	// ApplicationOfGroup returns the name of a group's application among those, or "". Default: none.
+	ApplicationOfGroup func(group string) string
+
 	// CommitInterval returns the configured commit interval of a group. With 0, the default,
 	// the tracker learns it.
 	CommitInterval func(group string) time.Duration
@@ -122,6 +127,7 @@ type Policy struct {
 }
 
 func (p Policy) withDefaults(stalledAfter time.Duration) Policy {
+	p.ApplicationOfGroup = orAlways(p.ApplicationOfGroup, "")
 	p.CommitInterval = orAlways(p.CommitInterval, 0)
 	p.DurationOfID = orAlways(p.DurationOfID, 0)
 	p.Ephemeral = orAlways(p.Ephemeral, false)

@@ -20,6 +20,9 @@ type View struct {
 	Topics []TopicView // by name
 	Groups []GroupView // by name
 
+	// Applications are those of the policy, whether or not the sweep has seen them.
+	Applications []Application
+
 	// Outages says which groups and transactions Kafka cannot serve (docs/concepts/paging.md).
 	Outages outage.Set
 

@@ -19,7 +19,7 @@ import (
 // The labels of an alert's series, in the order of the functions that return their values.
 var (
 	joinLabels        = []string{"id", "episode", "subject"}
-	subjectLabels     = []string{"alertname", "severity", "group", "topic", "partition", "broker", "objective", "application"}
+	subjectLabels     = []string{"alertname", "severity", "group", "topic", "partition", "broker", "objective", "application", "team"}
 	verdictLabels     = []string{"due", "configured", "shard"}
 	textLabels        = []string{"summary", "next_step", "detail"}
 	transactionLabels = []string{"transactional_id", "verdict", "deadline", "last_stable_offset", "blocked_groups", "partial", "writes"}
@@ -52,7 +52,7 @@ var alertSources = []source{
 		var values []string
 		for _, a := range o.shownAlerts {
 			values = append(values[:0], joinedBy(a)...)
-			values = append(values, a.Name, a.Severity(), a.Group, a.Topic, a.Partition, a.Broker, a.Objective, a.Application())
+			values = append(values, a.Name, a.Severity(), a.Group, a.Topic, a.Partition, a.Broker, a.Objective, a.Application(), a.Team)
 			values = append(values, strconv.FormatBool(a.State == alert.Due), ifTrue(a.Configured), shardLabel(o.shard))
 			values = append(values, a.Title, a.NextStep(), a.Detail)
 			values = append(values, transactionOf(a)...)

@@ -54,6 +54,7 @@ func viewWithRareValues() *lag.View {
 	}
 	v.EndedHangs = []lag.EndedHang{{Topic: "orders", Result: lag.HangDelivered}}
 	v.Unmatched = []lag.Unmatched{{Selection: lag.SelectGroups}}
+	v.Applications = []lag.Application{{Name: "billing"}}
 	v.Hidden = []string{"payments"}
 	v.Scope = lag.Known([]lag.Watch{{Reason: lag.WatchTopic, Topic: "orders", Partitions: []int32{0}}})
 	v.Groups[0].MemberList = []lag.Member{{ClientID: "billing-1", Host: "/10.0.0.1"}}

@@ -7,7 +7,7 @@ import (
 
 // sources holds the metrics of a view, by name.
 var sources = func() []source {
-	all := slices.Concat(clusterSources, auditSources, storageSources, partitionSources, groupProgressSources, groupStateSources, coverageSources, compactSources, blockerSources, outcomeSources, transactionSources, groupSources, memberSources, conditionSources, objectiveSources, alertSources, outageSources, forecastSources, kafkaExporterSources)
+	all := slices.Concat(clusterSources, applicationSources, auditSources, storageSources, partitionSources, groupProgressSources, groupStateSources, coverageSources, compactSources, blockerSources, outcomeSources, transactionSources, groupSources, memberSources, conditionSources, objectiveSources, alertSources, outageSources, forecastSources, kafkaExporterSources)
 	slices.SortFunc(all, func(a, b source) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }()

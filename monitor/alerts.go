@@ -32,7 +32,7 @@ func alertOptions(c config.Config) alert.Options {
 			o.Connection = append(o.Connection, flag[0]+"="+quote.Shell(flag[1]))
 		}
 	}
-	o.Cluster = c.Cluster
+	o.Cluster, o.ApplicationOfGroup = c.Cluster, applicationOfGroup(c.Declared())
 	if pod := c.Scope.Pod; pod != "" {
 		local := atAddress(c.Scope.Host)
 		o.Pod = pod

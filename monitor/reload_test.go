@@ -53,6 +53,7 @@ type change struct {
 var changes = map[string]change{
 	"granularity":               {value: "compact"},
 	"sample_limit":              {value: "50000"},
+	"applications":              {value: "{name: shop, team: sales, groups: probe, transactional_ids: probe, take_turns: true, commit_interval: 9m, page_after: 2m, max_lag: 1m}"},
 	"kafka.brokers":             {value: "127.0.0.1:2"},
 	"kafka.authorization":       {value: "external"},
 	"kafka.address_map":         {value: "kafka:9092=127.0.0.1:2"},

@@ -22,6 +22,13 @@ cluster_label: "cluster"
 # --sample-limit, LSO_EXPORTER_SAMPLE_LIMIT; source: default
 sample_limit: "0"
 
+# Your applications, such as `[{name: billing, groups: "billing-.*"}]`. An entry has a
+# name, and groups, transactional_ids or both. It may have team, take_turns,
+# commit_interval, transaction_duration, page_after, max_lag and max_lag_offsets. The
+# first matching entry applies. A field that it omits falls back to the other settings.
+# --applications, LSO_EXPORTER_APPLICATIONS; source: default
+applications: []
+
 # The cluster to monitor.
 kafka:
   # Bootstrap servers, as host:port. Required. Aliases: `--bootstrap-server` and

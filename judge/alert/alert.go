@@ -15,6 +15,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/judge/handover"
+	"github.com/lso-exporter/lso-exporter/lag"
 )
 
 // State is how far an alert has come.
@@ -78,6 +79,10 @@ type Alert struct {
 	// is deleted or retired, or by a reload.
 	Recovered bool
 
+	// Team is that of the declared application of the alert's group, or else of its producer. A blocked group's
+	// alert is about that group, so it never has the team of the blocker.
+	Team string
+
 	Text
 	// Transaction is the cause of the alert. It is nil unless Kind.OfTransaction is set.
 	Transaction *Transaction
@@ -98,6 +103,8 @@ type Alert struct {
 	notBefore time.Duration
 	// producer is the application that has failed together with a stopped group, if that is known.
 	producer string
+	// ofGroup is the declared application of the alert's group, or empty.
+	ofGroup string
 	// ownObjective comes from the condition.
 	ownObjective bool
 	// leavesTime comes from the condition.
@@ -173,7 +180,21 @@ func (a *Alert) Application() string {
 	if a.Transaction != nil {
 		return a.Transaction.Application
 	}
-	return cmp.Or(a.Subject.Application, a.producer)
+	return cmp.Or(a.Subject.Application, a.ofGroup, a.producer)
+}
+
+// setOwner applies the operator's declarations. The view may lack the alert's group, as after its deletion.
+func (a *Alert) setOwner(view *lag.View, applicationOfGroup func(string) string) {
+	if a.Group != "" && applicationOfGroup != nil {
+		a.ofGroup = applicationOfGroup(a.Group)
+	}
+	owner := a.Application()
+	if a.Group != "" && a.Transaction != nil {
+		owner = a.ofGroup
+	}
+	if declared := view.Application(owner); declared != nil {
+		a.Team = declared.Team
+	}
 }
 
 // Forwarded reports whether the rules can use the alert. They need a superseded one only to continue

@@ -14,6 +14,9 @@ import (
 
 // Options are what the texts and the lifetime of alerts need beyond conditions.
 type Options struct {
+	// ApplicationOfGroup comes from lag.Policy. It may be nil.
+	ApplicationOfGroup func(group string) string
+
 	// Address is where this exporter is reached, as --exporter and --proof take it. Without an address,
 	// commands read Kafka.
 	Address string

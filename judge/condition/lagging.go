@@ -13,9 +13,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
 )
 
-// LagOffsets and LagSeconds hold while a group's backlog exceeds its objective. An
-// objective may be known only to the rules, which then compare the exported Unread.
-// The conditions serve the reports and name the members.
+// LagOffsets and LagSeconds hold while a group's backlog exceeds its objective.
 var (
 	LagOffsets = lagKind("lag_offsets", "KafkaGroupLSOLagOffsets", "is more offsets behind than its objective allows",
 		"A group's LSO lag exceeds its objective.", Unread.tooMany)
@@ -32,7 +30,13 @@ func lagKind(name, alert, summary, meaning string, exceeds func(Unread, Objectiv
 		NextStep: "Compare the group's consume rate with the topic's produce rate.",
 		Meaning:  meaning,
 		Runbook:  "group-lag",
-		finder:   ofEachSubject(func(s *evaluation, h *history.Subject) { findLagging(s, h, exceeds) }),
+		finder:   ofEachSubject(func(s *evaluation, h *history.Subject) {
+			objective := s.objectiveOf(h.Group)
+			findLagging(s, h, objective, exceeds)
+			if rest := objective.Rest; rest.Name != "" { // only one of the two has this kind's limit
+				findLagging(s, h, Objective{Offsets: rest.Offsets, Age: rest.Age, Name: rest.Name}, exceeds)
+			}
+		}),
 	}
 }
 
@@ -40,8 +44,8 @@ func lagKind(name, alert, summary, meaning string, exceeds func(Unread, Objectiv
 // others would change the detail in every sweep.
 const farBehindShare = 4
 
-func findLagging(s *evaluation, h *history.Subject, exceeds func(Unread, Objective) bool) {
-	t, objective := h.TopicView, s.objectiveOf(h.Group)
+func findLagging(s *evaluation, h *history.Subject, objective Objective, exceeds func(Unread, Objective) bool) {
+	t := h.TopicView
 	// The totals are upper bounds, and spare most subjects a visit to their partitions.
 	totalsKnown := t.LSOLag.IsKnown() && t.LSOLagFor.IsKnown()
 	if totalsKnown && !exceeds(Unread{t.LSOLag, t.LSOLagFor}, objective) {

@@ -43,6 +43,15 @@ type Objective struct {
 	Name string
 	// Configured means that the operator wrote the objective, so cadence does not extend it.
 	Configured bool
+	// Rest has the default objective's limit where this objective has none. It may be zero.
+	Rest DefaultLimit
+}
+
+// DefaultLimit is one limit of the default objective, with the name of that objective.
+type DefaultLimit struct {
+	Offsets int64
+	Age     time.Duration
+	Name    string
 }
 
 // DefaultThresholds holds the defaults of Policy.Thresholds. It must not be modified.

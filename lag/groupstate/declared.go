@@ -13,7 +13,9 @@ import (
 // expect sets the group's rhythm, and its expectation on each topic.
 func (c *classifier) expect(v *lag.GroupView) {
 	settings := c.tracker.settings
-	switch declared := settings.Policy.CommitInterval(v.Name); {
+	declared := settings.Policy.CommitInterval(v.Name)
+	v.Declared = declared > 0 || v.Application != ""
+	switch {
 	case declared > 0:
 		v.Familiarity, v.Rhythm.Declared, v.CommitInterval = lag.Declared, true, lag.KnownInt(declared)
 		c.overall = lag.Expectation{Usual: declared, LateAfter: cadence.LateAfter(settings.StillAfter, declared), Basis: lag.BasisConfigured}

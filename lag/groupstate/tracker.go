@@ -47,6 +47,7 @@ func (t *Tracker) Observe(view *lag.View, s *lag.Sample) {
 	t.ended = new(s.Ended)
 	t.guesses.Begin(s, t.complete)
 	for i := range s.Groups {
+		view.Groups[i].Application = t.settings.Policy.ApplicationOfGroup(s.Groups[i].Name)
 		if s.Groups[i].CommitsRead {
 			t.classify(view, s, &s.Groups[i], &view.Groups[i])
 		}

@@ -54,6 +54,7 @@ func (t *Tracker) Observe(sample lag.Sample) *lag.View {
 	s.Groups = t.shares.Observe(s)
 	s.Groups = t.groups.WithOmittedCommits(s)
 	view := lag.NewView(s, t.settings.Period)
+	view.Applications = t.settings.Policy.Applications
 	if view.Rejected() {
 		t.observePartitions(view, s)
 		t.groups.ObserveRejection(s.Ended)

@@ -126,14 +126,14 @@ func (p *progress) exempt(c *config.Config) bool {
 	}
 	matches := func(names *regexp.Regexp) bool { return names != nil && names.MatchString(p.group) }
 	commitsLastRecord := p.staysOneShort || matches(c.GroupStates.CommitsLastRecord)
-	ephemeral, inDoubt := c.EphemeralGroups()
-	mayLeave := ephemeral != nil && ephemeral(p.group) && !inDoubt(p.group)
+	declared := c.Declared()
+	mayLeave := declared.Ephemeral(p.group) && !declared.PerhapsEphemeral(p.group)
 	return c.Alerts.OnlyTransactions || mayLeave || (unread == 1 && commitsLastRecord)
 }
 
 // limitOf returns a group's declared limit, or else the most that an exporter can have learned from its waits.
 func (w *world) limitOf(group string, c *config.Config) time.Duration {
-	usual := c.GroupStates.CommitIntervals.Of(group)
+	usual := c.Declared().CommitInterval(group)
 	if usual == 0 {
 		for _, p := range w.progress {
 			if p.group == group {
