@@ -64,7 +64,7 @@ type Alert struct {
 
 	// Meaning describes the alert in one sentence, for the reference.
 	Meaning string
-	// Thresholds are the settings that Expr depends on.
+	// Thresholds are the settings that decide when it fires, for the reference. Exporters apply those on Kafka.
 	Thresholds []Threshold
 
 	// follows names the page whose last report supplies this alert's text. It is empty for most alerts.
@@ -89,6 +89,8 @@ type Group struct {
 	Name string
 	// Title is the heading in the reference.
 	Title string
+	// Comment tells the owner of a shared Prometheus what the group reads, what it records, and why.
+	Comment string
 	// Interval is the evaluation interval. 0 omits it.
 	Interval time.Duration
 	Alerts   []Alert

@@ -20,13 +20,12 @@ import (
 	"github.com/lso-exporter/lso-exporter/metrics"
 )
 
-// settings enable every kind of rule.
-var everyKind = story{settings: []string{"CLUSTER=blue", "ALERTS_STALLED=1m", "ALERTS_GROUP_STOPPED=1m", "ALERTS_COMMITS=1h", "ALERTS_GROUP_BLOCKED=1h", "ALERTS_GROUP_LAG=billing-.* 10 1m,.* 1000 10m"}}
+var ofOneCluster = story{settings: []string{"CLUSTER=blue"}}
 
 // allAlerts returns every kind of alert, with and without a cluster filter.
 func allAlerts(t *testing.T) []Alert {
 	t.Helper()
-	c := everyKind.config(t)
+	c := ofOneCluster.config(t)
 	var alerts []Alert
 	for _, cluster := range []string{"", c.Cluster} {
 		for _, g := range All(cluster, c.Alerts) {
@@ -62,12 +61,11 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 	for _, m := range metrics.Catalogue() {
 		declared[m.Name] = m
 	}
-	var names, alerts []string
+	var alerts []string
 	for _, k := range condition.Kinds() {
-		names, alerts = append(names, k.Name), append(alerts, k.Alert)
+		alerts = append(alerts, k.Alert)
 	}
 	known := map[string][]string{
-		"condition": names,
 		"alertname": alerts,
 		"reason":    textsOf(lag.Reasons()),
 		"kind":      textsOf([]lag.MissKind{lag.MissUnauthorized, lag.MissAuthentication, lag.MissTLS}),
@@ -127,7 +125,7 @@ func textsOf[S ~string](values []S) []string {
 // metrics have no cluster label, so they must be joined with a cluster metric
 // of the same target.
 func TestRulesOfOneCluster(t *testing.T) {
-	c := everyKind.config(t)
+	c := ofOneCluster.config(t)
 	ofProcess := make(map[string]bool)
 	for _, m := range metrics.Catalogue() {
 		ofProcess[m.Name] = !m.Cluster
@@ -170,7 +168,7 @@ func TestClusterLabel(t *testing.T) {
 
 // Each alert has a summary, a next step and a runbook.
 func TestAlertsAreComplete(t *testing.T) {
-	c := everyKind.config(t)
+	c := ofOneCluster.config(t)
 	for _, a := range allAlerts(t) {
 		for name, text := range map[string]string{
 			"summary": a.Summary, "description": a.Description, "next step": a.NextStep, "meaning": a.Meaning, "runbook": a.Runbook,
@@ -302,11 +300,7 @@ func defaults(t *testing.T) config.Alerts {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := loaded.ValidatedOffline()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c.Alerts
+	return loaded.AlertsAsGiven()
 }
 
 // An inhibiting alert must outlast the alerts it inhibits. Otherwise the cause

@@ -152,10 +152,10 @@ func (s scope) exporterStale() Alert {
 			s.on("unless", ofTarget, s.series(lastSweep)),
 		KeepFiring:  min(s.KeepFiring/5, time.Minute), // outlasts a failed scrape
 		Summary:     "Exporter " + s.ofExporter() + " has stale data",
-		Description: "No sweep has ended in the last " + duration(s.ExporterStale) + ".",
+		Description: "No sweep has ended for too long, so it finds no new problem.",
 		NextStep:    "Compare the clocks of Prometheus and the exporter. Then check its log and CPU usage.",
 		Runbook:     "exporter-stale",
-		Meaning:     "An exporter's last sweep is older than the threshold and than three of its sweep intervals.",
+		Meaning:     "An exporter's last sweep is older than the threshold and than three of its sweep intervals. `0s` means those intervals plus " + duration(staleMargin) + ".",
 		Thresholds:  []Threshold{{"alerts.exporter_stale", duration(s.ExporterStale)}},
 	}
 }

@@ -245,7 +245,14 @@ var exporterStories = []story{
 		},
 	},
 	{
-		name: "an exporter that has adapted to a slow cluster is stale later", minutes: 9,
+		name: "an exporter that has adapted to a slow cluster is stale later", minutes: 11,
+		exporters: []*exporter{{
+			of: &cluster{name: blue, extra: []extra{{"lso_exporter_sweep_interval_seconds", nil, 120, nil}}}, instance: "a:10308", frozen: always,
+		}},
+		firing: []firing{{"LSOExporterStale", exporterA(), 10, 11}},
+	},
+	{
+		name: "a threshold on staleness replaces the margin", minutes: 9, settings: []string{"ALERTS_EXPORTER_STALE=1m"},
 		exporters: []*exporter{{
 			of: &cluster{name: blue, extra: []extra{{"lso_exporter_sweep_interval_seconds", nil, 120, nil}}}, instance: "a:10308", frozen: always,
 		}},

@@ -24,26 +24,15 @@ var inhibited = []*condition.Kind{
 	condition.Blocked, // not inhibited, but the page on its stall names the group
 }
 
-// pageInterval returns the evaluation interval of pages. One transaction can raise a thousand, and a
-// ruler expands the annotations of each one in every evaluation. An operator who has lowered a
-// threshold wants them sooner, and gets the ruler's own interval.
-func (s scope) pageInterval() time.Duration {
-	if len(s.Absolute()) > 0 {
-		return 0
-	}
-	return time.Minute
-}
-
-// ticketInterval returns the evaluation interval of tickets: a fifth of their usual threshold, and at
-// most Prometheus' default.
-func ticketInterval(threshold time.Duration) time.Duration {
-	const evaluations, shortest, longest = 5, 5 * time.Second, time.Minute
-	return min(max(threshold/evaluations, shortest), longest)
-}
-
-// lagInterval returns the evaluation interval of lag tickets. They are the most numerous alerts of a
-// large cluster, and the least urgent.
-func lagInterval(threshold time.Duration) time.Duration { return 2 * ticketInterval(threshold) }
+// The evaluation intervals. One transaction can raise a thousand alerts, and a ruler expands the annotations of
+// each one in every evaluation, so the rules do not use the ruler's own interval, which is often 15s.
+const (
+	// alertInterval is Prometheus' default. It is the most that the rules add to an urgent page, however short
+	// its threshold is.
+	alertInterval = time.Minute
+	// lagInterval is longer, because lag tickets are the most numerous alerts of a large cluster, and the least urgent.
+	lagInterval = 2 * alertInterval
+)
 
 // urgent are the pages that share the group of the recording rules. Mimir accepts 20 rules in a group,
 // so the other pages have a second group, and can fire one evaluation later.
@@ -59,6 +48,17 @@ func isOtherPage(k *condition.Kind) bool {
 }
 
 func isOtherTicket(k *condition.Kind) bool { return !k.Critical && k != condition.Blocked && !isLag(k) }
+
+func isLag(k *condition.Kind) bool { return k == condition.LagOffsets || k == condition.LagSeconds }
+
+// objectives returns the lag objectives in effect, for the reference.
+func (s scope) objectives() string {
+	var all []string
+	for _, o := range s.LagObjectives() {
+		all = append(all, o.String())
+	}
+	return strings.Join(all, ", ")
+}
 
 // forwarded returns a rule for each alert that exporters decide, if its kind passes a test.
 func (s scope) forwarded(test func(*condition.Kind) bool) (alerts []Alert) {
@@ -164,12 +164,7 @@ func (s scope) annotate(a *Alert, k *condition.Kind) (texts []string) {
 		texts = append(texts, label)
 		return "{{with $labels." + label + "}}{{.}}{{else}}" + otherwise + "{{end}}"
 	}
-	if rulesCanRaise(k) {
-		a.Summary, a.NextStep = textOr("summary", subjectText[k.Level]+" "+k.Summary), textOr("next_step", k.NextStep)
-	} else {
-		a.Summary, a.NextStep = text("summary"), text("next_step")
-	}
-	a.Summary += s.ofCluster()
+	a.Summary, a.NextStep = text("summary")+s.ofCluster(), text("next_step")
 	a.Description, a.Extra = k.Impact, make(map[string]string)
 	if k.OfTransaction {
 		a.Extra["transactional_id"], a.Extra["verdict"] = textOr("transactional_id", "unknown"), text("verdict")
@@ -187,11 +182,4 @@ func (s scope) annotate(a *Alert, k *condition.Kind) (texts []string) {
 		a.Extra["deadline"] = text("deadline")
 	}
 	return texts
-}
-
-// subjectText names the subject of an alert that has no text from an exporter.
-var subjectText = map[condition.Level]string{
-	condition.Partition:      "{{$labels.topic}}-{{$labels.partition}}",
-	condition.GroupTopic:     `Group {{printf "%q" $labels.group}} on {{$labels.topic}}`,
-	condition.GroupPartition: `Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}}`,
 }

@@ -170,11 +170,6 @@ var forwardStories = []story{
 		firing:    []firing{{"KafkaGroupSkippedRecords", billing(), 6, 10}},
 	},
 	{
-		name: "a skip pages if the rules have a higher threshold for the loss", minutes: 12, settings: []string{"ALERTS_COMMITS=1h"},
-		exporters: []*exporter{watched(having(belowLogStart(0, 8), repeatedSkip(8, undecided)))},
-		firing:    []firing{{"KafkaGroupSkippedRecords", billing(), 8, 12}},
-	},
-	{
 		name: "a further skip pages after the page on a loss", minutes: 10,
 		exporters: []*exporter{watched(having(belowLogStart(0, 8), repeatedSkip(8, 0).with(func(r *report) { r.unlearned = "" })))},
 		firing:    []firing{{"KafkaGroupCommitsLost", billing(), 5, 10}, {"KafkaGroupSkippedRecords", billing(), 8, 10}},

@@ -59,13 +59,22 @@ func (s scope) errors(matcher string) string {
 // fresh drops the series of stale exporters from a query.
 func (s scope) fresh(query string) string { return query + s.on("unless", ofTarget, s.series(stale)) }
 
-// staleRecord measures a sweep's age at its scrape, so that slow scrapes do not add to it.
+// staleMargin is how long an exporter's view may have expired before it is stale, unless alerts.exporter_stale is
+// set. A view expires after three sweep intervals. The chart's _rules.tpl repeats this number.
+const staleMargin = 2 * time.Minute
+
+// staleRecord measures a sweep's age at its scrape, so that slow scrapes do not add to it. It reads the sweep
+// interval from each exporter.
 func (s scope) staleRecord() Record {
+	least, margin := s.ExporterStale, time.Duration(0)
+	if least == 0 {
+		least, margin = staleMargin, staleMargin
+	}
 	sweepAge := s.perTarget(fmt.Sprintf("timestamp(%[1]s) - %[1]s", s.series(lastSweep)))
 	return Record{
 		Name: stale,
-		Expr: comment("The exporters whose last sweep is too old.", sweepAge+" > "+seconds(s.ExporterStale)+"\nunless "+sweepAge+
-			"\n  <= 3 * "+s.perTarget(s.series("lso_exporter_sweep_interval_seconds"))),
+		Expr: comment("The exporters whose last sweep is too old.", sweepAge+" > "+seconds(least)+"\nunless "+sweepAge+
+			"\n  <= "+seconds(margin)+" + 3 * "+s.perTarget(s.series("lso_exporter_sweep_interval_seconds"))),
 	}
 }
 

@@ -54,6 +54,7 @@ func (s *story) config(t *testing.T) config.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.Alerts = loaded.AlertsAsGiven()
 	return c
 }
 
@@ -171,8 +172,7 @@ func TestRulesParse(t *testing.T) {
 	for name, s := range map[string]story{
 		"defaults.yml": {},
 		"scoped.yml": {settings: []string{
-			"CLUSTER=a \"b\" \\ `c` %d", "ALERTS_KEEP_FIRING=0s", "ALERTS_GROUP_LAG=pay\\.d{2}.* 10 1m,.* - 90s", "ALERTS_STALLED=1m30s"}},
-		"nothing.yml": {settings: []string{"ALERTS_GROUP_LAG="}},
+			"CLUSTER=a \"b\" \\ `c` %d", "ALERTS_KEEP_FIRING=0s", "ALERTS_EXPORTER_STALE=1m30s"}},
 	} {
 		c := s.config(t)
 		groups := All(c.Cluster, c.Alerts)

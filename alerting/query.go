@@ -17,7 +17,7 @@ const (
 	ofTarget = "job, instance"
 )
 
-// scope builds queries for the clusters and thresholds of one configuration.
+// scope builds queries for the clusters and settings of one configuration.
 type scope struct {
 	cluster string // empty for all
 	config.Alerts

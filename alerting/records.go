@@ -4,6 +4,7 @@ import (
 	"embed"
 	"regexp"
 	"strings"
+	"time"
 )
 
 // recordFiles holds one expression per recording rule, in the notation of scope.expand.
@@ -24,14 +25,12 @@ const (
 // of their evaluation. A ruler such as vmalert needs one evaluation per step, so an exporter's verdict
 // passes only through "reported" and "alert".
 func (s scope) alertRecords() []Record {
-	reported := s.record("reported")
-	reported.Expr += s.overrides()
 	return []Record{
 		// What a new exporter takes over from its predecessors.
 		s.record("began"), s.record("remembered_due_after"), s.record("overdue"), s.record("due_by_memory"),
 		s.record("firing"), s.record("continued"),
 		// Which alerts fire.
-		reported, s.record("job_current"), s.held(),
+		s.record("reported"), s.record("job_current"), s.held(),
 		// Their labels and texts.
 		s.record("stopping"), s.record("mass_stop_member"), s.record("first_labels"), s.record("report_with_groups"),
 		s.record("alert"),
@@ -78,27 +77,26 @@ func (s scope) expression(name string) string {
 // selector matches the start of the matchers of a series that has the cluster's label.
 var selector = regexp.MustCompile(`\b(kafka_\w+|lso_exporter[_:]\w+|ALERTS)\{(\}?)`)
 
-// fragments expands the expressions that several rules share. Those on pauses and cleared offsets look back as far
-// as the rule "limit", because after an outage of Prometheus, the pages can be evaluated before that rule has
+// fragments expands the expressions that several rules share. A rule that reads pauses or cleared offsets looks back
+// as far as the rule "limit", because after an outage of Prometheus, the pages can be evaluated before that rule has
 // renewed its series. Prometheus reads all selected series before it joins them, and these two kinds can be thousands.
 var fragments = strings.NewReplacer(
 	// The limits that an alert can ask for by its label subject.
 	"$askable_limits", `lso_exporter:limit{subject!~"(pause|cleared)/.*"}`,
 	// The longest limit that any exporter has had on each pause.
 	"$longest_pause", `max by($cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0)`,
-	// Removes the reports that have gaps, unless one of those is not cleared or the alert already fires.
-	"$unless_cleared", `unless on($cluster,id,job,instance) (kafka_alert_gap_end_offset{}`+
-		` unless on($cluster,id,job,instance) (kafka_alert_gap_end_offset{} unless kafka_alert_gap_end_offset{}`+
-		` <= on($cluster,subject) group_left() max by($cluster,subject) (last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h])))`+
-		` unless on($cluster,id) lso_exporter:firing{})`,
 )
 
+// latePageLasts limits a page that a remembered pause has delayed until after its exporter gave the group up. It
+// is the default of alerts.group_seen, after which such a page ends otherwise. No exporter exports that setting.
+const latePageLasts = 24 * time.Hour
+
 // expand completes a query. Besides the fragments, $cluster and $namespace stand for the names of these labels,
-// $sidecar for sidecarJob and $job_namespace for namespaceOfJob. $keep_firing and $group_seen are the seconds
-// of those settings. A selector with braces gets the cluster's matcher.
+// $sidecar for sidecarJob and $job_namespace for namespaceOfJob. $keep_firing and $late_page_lasts are the seconds
+// of alerts.keep_firing and latePageLasts. A selector with braces gets the cluster's matcher.
 func (s scope) expand(query string) string {
 	names := strings.NewReplacer("$cluster", s.ClusterLabel, "$namespace", s.namespace(), "$sidecar", sidecarJob, "$job_namespace", namespaceOfJob,
-		"$keep_firing", seconds(s.KeepFiring), "$group_seen", seconds(s.GroupSeen))
+		"$keep_firing", seconds(s.KeepFiring), "$late_page_lasts", seconds(latePageLasts))
 	query = fragments.Replace(query)
 	query = names.Replace(strings.TrimSpace(query))
 	return selector.ReplaceAllStringFunc(query, func(start string) string {

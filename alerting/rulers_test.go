@@ -101,10 +101,21 @@ func TestRulesOnlyForward(t *testing.T) {
 	}
 }
 
+// The owner of a shared Prometheus reviews the file without the manual.
+func TestEveryGroupExplainsItself(t *testing.T) {
+	groups := All("", defaults(t))
+	explained := regexp.MustCompile(`# Reads: (.+\n +# )+Records: (.+\n +# )+Why: (.+\n +# )*.+\n +- name: `)
+	for _, file := range [][]byte{PrometheusRules(groups), PrometheusRule(groups, "alerts", "", nil)} {
+		if got := len(explained.FindAll(file, -1)); got != len(groups) {
+			t.Errorf("%d of %d groups have a comment", got, len(groups))
+		}
+	}
+}
+
 // The Prometheus Operator keeps a day of samples by default, and Google's service rejects a pattern
 // for the metric's name.
 func TestRulesNeedADayOfSamplesAndNamedMetrics(t *testing.T) {
-	rules := string(PrometheusRules(All("", everyKind.config(t).Alerts)))
+	rules := string(PrometheusRules(All("", ofOneCluster.config(t).Alerts)))
 	for _, found := range lookBack.FindAllStringSubmatch(rules, -1) {
 		if d, err := model.ParseDuration(found[1]); err != nil || time.Duration(d) > remembered {
 			t.Errorf("a rule looks back %s: %v", found[1], err)

@@ -11,6 +11,8 @@ import (
 
 // fileHeader starts every rule file.
 const fileHeader = `# Printed by "lso-exporter rules". docs/reference/alerts.md lists the settings.
+# These rules have no thresholds on Kafka: the exporters decide when such an alert is due.
+# They record only series named lso_exporter:*, and look back at most a day.
 `
 
 // PrometheusRules returns a rule file for Prometheus, Thanos or Mimir.
@@ -46,6 +48,7 @@ func groupNodes(groups []Group) *yaml.Node {
 		}
 		if len(rules.Content) > 0 {
 			group := mapping("name", text(g.Name))
+			group.HeadComment = g.Comment
 			if g.Interval > 0 {
 				add(group, "interval", text(duration(g.Interval)))
 			}

@@ -38,10 +38,4 @@ func watched(c *cluster) *exporter { return &exporter{of: c, instance: "a:10308"
 func readable(name string) *cluster { return &cluster{name: name, partitions: 1} }
 func empty(name string) *cluster    { return &cluster{name: name} }
 
-// objectiveOf adds the label of an objective.
-func objectiveOf(l map[string]string, text string) map[string]string {
-	l["objective"] = text
-	return l
-}
-
-var stories = slices.Concat(forwardStories, memoryStories, overrideStories, massStopStories, exporterStories, restartStories, sidecarStories, unconfirmedStories)
+var stories = slices.Concat(forwardStories, memoryStories, massStopStories, exporterStories, restartStories, sidecarStories, unconfirmedStories)

@@ -31,7 +31,7 @@ func (s scope) deliveryUnconfirmed() Alert {
 		Name: "KafkaTransactionDeliveryUnconfirmed", Severity: Warning, For: unconfirmedFor,
 		Subject: s.subject(subjects[page.Level]), Routing: s.routingOf(page),
 		Labels: map[string]string{"next_step": "", "episode": ""}, follows: page.Alert,
-		Summary: "No exporter has reported a delivery of the committed records that were aborted in " + subjectText[page.Level] + s.ofCluster(),
+		Summary: "No exporter has reported a delivery of the committed records that were aborted in {{$labels.topic}}-{{$labels.partition}}" + s.ofCluster(),
 		Description: "Their page resolves because no exporter reports them any more, as happens when a pod is replaced. Consumers may still lack them. " +
 			"This ticket lasts up to " + duration(unconfirmedLasts) + ", whether or not somebody has checked or delivered them.",
 		NextStep: "Check whether they still need delivering. Run: " + repeatCommand,

@@ -241,6 +241,9 @@ func (e *exporter) scrape(m float64) map[string]float64 {
 	if e.selectsNo != "" {
 		add(1, selectionEmpty, "selection", e.selectsNo)
 	}
+	if !e.sweepless {
+		add(10, "lso_exporter_sweep_interval_seconds") // an extra replaces it
+	}
 	for _, x := range e.of.extra {
 		if x.when == nil || x.when(m) {
 			add(x.value, x.metric, x.labels...)

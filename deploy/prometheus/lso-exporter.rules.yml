@@ -1,5 +1,11 @@
 # Printed by "lso-exporter rules". docs/reference/alerts.md lists the settings.
+# These rules have no thresholds on Kafka: the exporters decide when such an alert is due.
+# They record only series named lso_exporter:*, and look back at most a day.
 groups:
+  # Reads: the exporters' alerts (kafka_alert_*), their state and health, ALERTS and the history below.
+  # Records: one report of each alert as lso_exporter:alert, and the steps to it. A few series per alert.
+  # Why: several exporters must raise one alert, and a restart must neither resolve nor repeat it.
+  # The most urgent pages are here too, so that they do not wait for another group.
   - name: lso-exporter-pages
     interval: 1m
     rules:
@@ -101,7 +107,14 @@ groups:
           # A skip that repeats a loss pages only if that loss has not. The skip is reported for ten minutes.
           unless (kafka_alert_seconds{subject="repeat"} and on(cluster,group,topic) last_over_time(lso_exporter:alert{alertname="KafkaGroupCommitsLost"}[15m]))
           # No alert on loss begins if earlier exporters have cleared all its gaps.
-          unless on(cluster,id,job,instance) (kafka_alert_gap_end_offset unless on(cluster,id,job,instance) (kafka_alert_gap_end_offset unless kafka_alert_gap_end_offset <= on(cluster,subject) group_left() max by(cluster,subject) (last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h]))) unless on(cluster,id) lso_exporter:firing)
+          unless on(cluster,id,job,instance) (
+            kafka_alert_gap_end_offset
+            unless on(cluster,id,job,instance) (
+              kafka_alert_gap_end_offset unless kafka_alert_gap_end_offset
+              <= on(cluster,subject) group_left() max by(cluster,subject) (last_over_time(lso_exporter:limit{subject=~"cleared/.*"}[2h]))
+            )
+            unless on(cluster,id) lso_exporter:firing
+          )
       - record: lso_exporter:job_current
         expr: |
           # 1 if all of a job's exporters of a cluster read that cluster. An exporter that is down counts as 0.
@@ -162,7 +175,6 @@ groups:
               or on(cluster,id) kafka_alert_seconds{partial="",job=~"(.+)/.+-lso-exporter"}
               or on(cluster,id) kafka_alert_seconds{partial=""}
               or on(cluster,id) kafka_alert_seconds{partial="true"} # the transaction is not fully known
-              or on(cluster,id) lso_exporter:reported{due=""} # a threshold that only the rules have
             ) unless on(cluster,id) lso_exporter:firing,
             "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )))
@@ -226,9 +238,9 @@ groups:
           blocked_groups: '{{with $labels.blocked_groups}}{{.}}{{else}}none known{{end}}'
           description: '{{$labels.detail}} read_committed consumers and log compaction cannot get past the last stable offset.'
           last_stable_offset: '{{with $labels.last_stable_offset}}{{.}}{{else}}unknown{{end}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}If the producer is a two-phase sink such as Flink, restore it from its checkpoint before the deadline. An abort or a timeout loses its records.{{end}}'
+          next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/lso-stalled.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}{{$labels.topic}}-{{$labels.partition}} is stalled by an open transaction{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionNearTimeout
@@ -303,6 +315,9 @@ groups:
           next_step: List them with the query ALERTS{mass_stop="true"}, and look for what they share.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/groups-stopped.md
           summary: '{{$value}} groups{{with $labels.cluster}} in {{.}}{{end}} have stopped together'
+  # Reads: lso_exporter:alert, and kafka_alert_* to notice a scrape job that drops alerts.
+  # Records: nothing.
+  # Why: forwards the other pages, and the ticket on a blocked group. Mimir accepts only 20 rules in a group.
   - name: lso-exporter-other-pages
     interval: 1m
     rules:
@@ -377,9 +392,9 @@ groups:
         annotations:
           description: The group has read everything up to the last stable offset.
           detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Do not restart its consumers, which have read all that is readable.{{end}}'
+          next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-blocked.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is blocked by an open transaction{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionUndelivered
@@ -468,6 +483,9 @@ groups:
           next_step: Read the alerts on the exporter's status page, and handle those first. Then make the scrape job keep kafka_alert_seconds unchanged, or raise the label limit.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-alerts-dropped.md
           summary: Alerts on {{with $labels.cluster}}cluster {{.}}{{else}}the cluster{{end}} are dropped before they reach the rules
+  # Reads: lso_exporter:alert. For undelivered records, also its past samples and kafka_alert_settled_info.
+  # Records: nothing.
+  # Why: forwards the warnings, and warns if a page on undelivered records ends without their delivery.
   - name: lso-exporter-tickets
     interval: 1m
     rules:
@@ -629,9 +647,9 @@ groups:
         annotations:
           description: The offset was committed in a transaction that is still open on __consumer_offsets. Consumers that require stable offsets cannot start on this partition.
           detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Find that transaction.{{end}}'
+          next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/pending-offset-commits.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}}-{{$labels.partition}} has a pending offset commit{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsAhead
         expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsAhead"}))
         keep_firing_for: 5m
@@ -733,6 +751,9 @@ groups:
           next_step: 'Check whether they still need delivering. Run: {{if match " Run: .*lso-exporter repair " $labels.next_step}}{{reReplaceAll "^.*? Run: " "" $labels.next_step}}{{else}}lso-exporter repair --range={{$labels.topic}}:{{$labels.partition}}:{{$labels.episode}}{{end}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/undelivered-records.md
           summary: No exporter has reported a delivery of the committed records that were aborted in {{$labels.topic}}-{{$labels.partition}}{{with $labels.cluster}} in {{.}}{{end}}
+  # Reads: lso_exporter:alert.
+  # Records: nothing.
+  # Why: forwards the warnings on lag. They can be thousands, so they are evaluated less often.
   - name: lso-exporter-lag
     interval: 2m
     rules:
@@ -747,9 +768,9 @@ groups:
         annotations:
           description: No transaction blocks these records. The group may be too slow, may be working off a backlog or may have stopped.
           detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
+          next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} is more offsets behind than its objective allows{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupLSOLagSeconds
         expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
         keep_firing_for: 2m
@@ -761,17 +782,21 @@ groups:
         annotations:
           description: No transaction blocks these records. The group may be too slow, may be working off a backlog or may have stopped.
           detail: '{{$labels.detail}}'
-          next_step: '{{with $labels.next_step}}{{.}}{{else}}Compare the group''s consume rate with the topic''s produce rate.{{end}}'
+          next_step: '{{$labels.next_step}}'
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
-          summary: '{{with $labels.summary}}{{.}}{{else}}Group {{printf "%q" $labels.group}} on {{$labels.topic}} has an older unread record than its objective allows{{end}}{{with $labels.cluster}} in {{.}}{{end}}'
+          summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
+  # Reads: the exporters' own metrics (lso_exporter_*), their up and process_start_time_seconds, ALERTS,
+  # the history below, and a few kafka_* series that show a fault, a missing ACL or a replaced label.
+  # Records: which exporters are stale, which read Kafka, and which shards are incomplete. A few series per exporter.
+  # Why: an exporter that is down or blind cannot say so itself.
   - name: lso-exporter-exporter
     rules:
       - record: lso_exporter:stale
         expr: |
           # The exporters whose last sweep is too old.
-          max by(cluster,job,instance,pod) (timestamp(lso_exporter_last_sweep_timestamp_seconds) - lso_exporter_last_sweep_timestamp_seconds) > 150
+          max by(cluster,job,instance,pod) (timestamp(lso_exporter_last_sweep_timestamp_seconds) - lso_exporter_last_sweep_timestamp_seconds) > 120
           unless max by(cluster,job,instance,pod) (timestamp(lso_exporter_last_sweep_timestamp_seconds) - lso_exporter_last_sweep_timestamp_seconds)
-            <= 3 * max by(cluster,job,instance,pod) (lso_exporter_sweep_interval_seconds)
+            <= 120 + 3 * max by(cluster,job,instance,pod) (lso_exporter_sweep_interval_seconds)
       - record: lso_exporter:reading
         expr: |
           # The exporters whose last sweep read offsets.
@@ -1005,7 +1030,7 @@ groups:
           pod: ""
           severity: critical
         annotations:
-          description: No sweep has ended in the last 2m30s.
+          description: No sweep has ended for too long, so it finds no new problem.
           next_step: Compare the clocks of Prometheus and the exporter. Then check its log and CPU usage.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-stale.md
           summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} has stale data{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
@@ -1155,6 +1180,9 @@ groups:
           next_step: Upgrade it, or load the rules that its own version prints. If it is current, make the scrape job keep lso_exporter_alerts_current.
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exporter-outdated.md
           summary: Exporter {{$labels.instance}}{{with $labels.cluster}} in {{.}}{{end}} is too old for these rules{{with $labels.pod}} (pod {{with $labels.namespace}}{{.}}/{{end}}{{.}}){{end}}
+  # Reads: what the exporters have learned (kafka_alert_*), which groups exist, and which targets were up.
+  # Records: the limits of groups and applications, and the exporters of the last day. A few series for each.
+  # Why: an exporter keeps what it learns only in memory, so Prometheus remembers that for its successor.
   - name: lso-exporter-history
     interval: 1m
     rules:

@@ -42,6 +42,9 @@ func (n schemaNode) table(prefix string) (lines string) {
 		if s.Max > 0 {
 			lines += fmt.Sprintf(", min: %d, max: %d", s.Min, s.Max)
 		}
+		if slices.Contains(config.ExporterOnly(), prefix+name) {
+			lines += ", exporterOnly: true"
+		}
 		lines += "}\n"
 	}
 	return lines

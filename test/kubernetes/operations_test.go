@@ -32,8 +32,8 @@ const (
 
 var (
 	standalone = workload{secured: true}
-	writer     = workload{name: "writer", form: byHelm, replicas: 1, brokers: directBrokers, secured: true, output: "carts", topics: "carts"}
-	books      = workload{name: "books", form: byKustomize, replicas: 2, brokers: directBrokers, secured: true, static: true, declared: true, input: "calm", groups: "books"}
+	writer     = workload{name: "writer", form: byHelm, replicas: 1, brokers: directBrokers, secured: true, output: "carts", topics: "carts", thresholds: quickPages}
+	books      = workload{name: "books", form: byKustomize, replicas: 2, brokers: directBrokers, secured: true, static: true, declared: true, input: "calm", groups: "books", thresholds: quickPages}
 	walled     = workload{name: "walled", form: byKustomize, replicas: 1, brokers: directBrokers, input: "walled", groups: "walled"}
 	cut        = workload{name: "cut", form: byKustomize, replicas: 1, brokers: directBrokers, input: "cut", groups: "cut"}
 	limited    = workload{name: "limited", form: byKustomize, replicas: 1, brokers: directBrokers, namespace: underQuota, input: "limited", groups: "limited"}

@@ -26,6 +26,11 @@ const (
 	patience   = 4 * time.Minute
 )
 
+// quickPages are the thresholds with which a sidecar pages within patience.
+const quickPages = `- {name: LSO_EXPORTER_ALERTS_STALLED, value: 1m}
+- {name: LSO_EXPORTER_ALERTS_GROUP_STOPPED, value: 30s}
+`
+
 var workloads = []workload{
 	{name: "consumer", form: byHelm, replicas: 3, brokers: directBrokers, input: "orders", groups: "consumer", topics: "orders"},
 	{name: "producer", form: byKustomize, replicas: 1, brokers: directBrokers, output: "payments", topics: "payments", secured: true, existingSecrets: true},
@@ -149,10 +154,13 @@ func (s *story) awaitCoordinators() {
 
 func (s *story) install() {
 	t, dir := s.t, s.dir
-	shell(t, dir, fmt.Sprintf(`"$NODE_DIR/lso-exporter" rules --alerts.stalled=1m --alerts.group-blocked=30s --alerts.group-stopped=30s --alerts.pending-commit=1m \
-		--alerts.exporter-down=1m --alerts.exporter-incomplete=1m --alerts.keep-firing=%s > rules.yml`, keepFiring))
+	shell(t, dir, fmt.Sprintf(`"$NODE_DIR/lso-exporter" rules --alerts.exporter-down=1m --alerts.exporter-incomplete=1m --alerts.keep-firing=%s |
+		grep -v '^    interval: 1m$' > rules.yml`, keepFiring))
 	startPrometheus(t, dir, "", "")
 	for _, w := range append(workloads, misnamed) {
+		w.thresholds = quickPages + `- {name: LSO_EXPORTER_ALERTS_GROUP_BLOCKED, value: 30s}
+- {name: LSO_EXPORTER_ALERTS_PENDING_COMMIT, value: 1m}
+`
 		w.install(t, dir)
 	}
 	plaintext := workload{brokers: directBrokers}

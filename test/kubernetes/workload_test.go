@@ -46,6 +46,8 @@ type workload struct {
 	// declared sets its group's commit interval, without which a stop pages only after an
 	// exporter has seen the group working for about ten minutes.
 	declared bool
+	// thresholds are entries of its sidecars' env, one a line. byContainer ignores them.
+	thresholds string
 }
 
 func (w workload) in() string { return cmp.Or(w.namespace, "default") }
@@ -153,6 +155,7 @@ func (w workload) prepare(t *testing.T, dir string) string {
 		if w.declared {
 			kustomization = addVariables(kustomization, "- {name: LSO_EXPORTER_GROUPS_COMMIT_INTERVALS, value: "+w.name+" 10s}\n")
 		}
+		kustomization = addVariables(kustomization, w.thresholds)
 		if w.existingSecrets {
 			kustomization = w.useExistingSecrets(t, kustomization)
 		}
@@ -164,6 +167,9 @@ func (w workload) prepare(t *testing.T, dir string) string {
 		values := w.fromGuide(t, "# my-application/values.yaml")
 		if w.declared {
 			values = strings.Replace(values, "groups: {", "groups: {commit_intervals: ["+w.name+" 10s], ", 1)
+		}
+		if w.thresholds != "" {
+			values += "  env:\n  " + strings.ReplaceAll(w.thresholds, "\n", "\n  ")
 		}
 		write("values.yaml", values)
 		return w.fromGuide(t, installByHelm)

@@ -1,10 +1,10 @@
 package command
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -39,7 +39,7 @@ var (
 
 // rulesCommand adds the command that prints alert rules.
 func rulesCommand(app *kingpin.Application, p *cli.Process) {
-	command := app.Command("rules", "Print Prometheus rules with the configured thresholds.")
+	command := app.Command("rules", "Print the Prometheus rules that forward the exporters' alerts.")
 	flags := &rulesFlags{format: formatPrometheus, name: defaultName, labels: map[string]string{}}
 	cli.ChoiceFlag(command, "format", "Output format: prometheus (a rule file) or prometheusrule (a Prometheus Operator resource). Default: "+formatPrometheus+".",
 		&flags.format, formatPrometheus, formatPrometheusRule)
@@ -61,14 +61,21 @@ func rulesCommand(app *kingpin.Application, p *cli.Process) {
 		if err != nil {
 			return err
 		}
-		if err := sameThresholds(loaded, c); err != nil {
+		ignored := loaded.ExporterOnlyOrigins()
+		if err := refuseFlags(ignored); err != nil {
 			return err
 		}
-		rules, err := flags.rules(alerting.All(c.Cluster, c.Alerts))
+		if err := sameRules(loaded); err != nil {
+			return err
+		}
+		rules, err := flags.rules(alerting.All(c.Cluster, loaded.AlertsAsGiven()))
 		if err != nil {
 			return err
 		}
 		printWarnings(p, c)
+		for _, origin := range ignored {
+			warnTo(p)(fmt.Sprintf("%s: %s is not in the rules; only exporters apply it, so check that every exporter and sidecar that needs it has it", origin, origin.Key))
+		}
 		if c.Cluster != "" {
 			limit := fmt.Sprintf("cover only the cluster %s. Other clusters raise no alert, unless you load their rules too, or generate these without the setting cluster.", quote.Name(c.Cluster))
 			warnTo(p)("these rules " + limit)
@@ -79,15 +86,32 @@ func rulesCommand(app *kingpin.Application, p *cli.Process) {
 	})
 }
 
-// sameThresholds fails if the rules for c would ignore the thresholds of a cluster.
-func sameThresholds(loaded *config.Loaded, c config.Config) error {
+// refuseFlags fails if a flag has a setting that the rules ignore. Unlike a file, it cannot be meant for an exporter too.
+func refuseFlags(ignored []config.Origin) error {
+	var flags []string
+	for _, origin := range ignored {
+		if origin.IsFlag() {
+			flags = append(flags, origin.Key)
+		}
+	}
+	if len(flags) == 0 {
+		return nil
+	}
+	return cli.Usage(fmt.Errorf("command line: the rules have no thresholds on Kafka, because exporters decide when those alerts are due; move %s to every exporter and sidecar",
+		strings.Join(flags, ", ")))
+}
+
+// sameRules fails if one rule file would ignore a setting of a cluster.
+func sameRules(loaded *config.Loaded) error {
+	rulesOf := func(l *config.Loaded) []byte { return alerting.PrometheusRules(alerting.All("", l.AlertsAsGiven())) }
+	shared := rulesOf(loaded)
 	for _, member := range loaded.Clusters() {
 		own, err := member.ValidatedOffline()
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(own.Changes(c), func(key string) bool { return strings.HasPrefix(key, "alerts.") }) {
-			return cli.Usage(fmt.Errorf("cluster %q has its own alert thresholds; print the rules of each cluster with --cluster=NAME", own.Cluster))
+		if !bytes.Equal(rulesOf(member), shared) {
+			return cli.Usage(fmt.Errorf("cluster %q has its own settings for the rules, such as alerts.exporter_down; print the rules of each cluster with --cluster=NAME", own.Cluster))
 		}
 	}
 	return nil

@@ -35,6 +35,10 @@ config:
     # Required, unless bootstrapServer or commandConfig supplies them.
     brokers: []
 
+# Confirms that the sidecars have their own thresholds on Kafka. Without it, a release that has
+# monitor.sidecars, or runs no exporter, refuses such a threshold or applications in config.
+sidecarsHaveThresholds: false
+
 # Several exporters that each monitor part of the cluster, by name. An instance's
 # config is merged over the one above; lists are replaced.
 #
@@ -104,8 +108,8 @@ monitor:
   basicAuth: {}
   tlsConfig: {}
 
-# A PrometheusRule with the thresholds in config.alerts. Enable it in one release per
-# Prometheus.
+# A PrometheusRule that forwards the alerts of all exporters and sidecars. Enable it in one
+# release per Prometheus.
 rules:
   enabled: false
   # Labels that match your Prometheus' ruleSelector.

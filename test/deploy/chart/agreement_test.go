@@ -17,20 +17,14 @@ func runExporter(t *testing.T, command, config string) ([]byte, error) {
 
 const rulesOnly = `{exporter: {enabled: false}, rules: {enabled: true}}`
 
-func TestThresholdsRenderAsTheExporterPrintsThem(t *testing.T) {
+func TestSettingsRenderAsTheExporterPrintsThem(t *testing.T) {
 	for _, config := range []string{
-		`{sweep: {interval: 30s}, alerts: {stalled: 5m}}`,
+		`{sweep: {interval: 30s}}`,
 		`{cluster_label: kafka, alerts: {grafana_url: "https://example.com/grafana/"}}`,
 		`{alerts: {grafana_url: "https://example.com/grafana/d/lso-exporter/overview/"}}`,
 		`{alerts: {grafana_url: "https://d/grafana"}}`,
-		`{alerts: {keep_firing: 0s, overdue: 0s, group_stopped: 0, exporter_down: 0s, group_lag_for: 1s, group_lag: [], ephemeral_groups: ""}}`,
-		`{alerts: {group_seen: 3w, commits: 1d12h, stalled: 1.5h, group_blocked: 45s, keep_firing: 7m, exporter_stale: 1w, runbooks: "https://wiki/?a&b=/"}}`,
-		`{alerts: {group_lag: ['app-\d{1,3} 100 90s', 'a"b - 60m', 'skip - -', '.* 5000000 -'], ephemeral_groups: ['tmp\..*', b]}}`,
-		`{alerts: {group_lag: ['a$ 10 -', '.* 100000 10m'], group_lag_for: 2m, pending_commit: 1h, producers_failing: 1m}}`,
-		`{alerts: {group_lag: 'app-\d{1,3} 100 5m, .* 1 1h30m'}}`,
-		`{alerts: {group_lag: ['billing.* 10 1m', '.*-eu - 1h']}}`,
-		`{alerts: {group_lag: ['billing 10 1m', '.* - -']}}`,
-		`{alerts: {group_lag: ['.* 10 1m'], only_transactions: true}}`,
+		`{alerts: {keep_firing: 0s, exporter_down: 0, exporter_stale: 45s, ephemeral_groups: ""}}`,
+		`{alerts: {exporter_reload: 1d12h, exporter_incomplete: 1.5h, keep_firing: 7m, exporter_stale: 1w, runbooks: "https://wiki/?a&b=/"}}`,
 	} {
 		want, err := runExporter(t, "rules", config)
 		if err != nil {
@@ -41,6 +35,41 @@ func TestThresholdsRenderAsTheExporterPrintsThem(t *testing.T) {
 			t.Errorf("%s: the chart's rules differ from lso-exporter rules", config)
 		}
 	}
+}
+
+// Nobody loses a threshold because it reaches neither the sidecars nor the rules.
+func TestThresholdsNeedAnExporter(t *testing.T) {
+	const withSidecars, confirmed = `{rules: {enabled: true}, monitor: {sidecars: true}}`, `sidecarsHaveThresholds: true`
+	rulesOf := func(values ...string) any {
+		return only(t, mustRender(t, standalone, "1.37.3", append([]string{minimal}, values...)...), "PrometheusRule").at("spec")
+	}
+	want := rulesOf(rulesOnly)
+	for key, config := range map[string]string{
+		"alerts.stalled":           `alerts: {stalled: 3m}`,
+		"alerts.commits":           `alerts: {commits: "${COMMITS}"}`,
+		"alerts.group_stopped":     `alerts: {group_stopped: 0}`,
+		"alerts.group_lag":         `alerts: {group_lag: []}`,
+		"alerts.only_transactions": `alerts: {only_transactions: true}`,
+	} {
+		config = "config: {" + config + "}"
+		for _, release := range []string{rulesOnly, withSidecars} {
+			refused(t, key, standalone, []string{minimal, release, config}, []string{key + " would not apply to sidecars", "sidecarsHaveThresholds=true"})
+		}
+		if !reflect.DeepEqual(rulesOf(withSidecars, config, confirmed), want) {
+			t.Errorf("%s changes the rules", key)
+		}
+	}
+	for _, values := range []string{
+		`config: {alerts: {stalled: 3m}}`,
+		`instances: {a: {config: {alerts: {stalled: 3m}, sweep: {interval: 1m}}}}`,
+		`{monitor: {sidecars: true}, config: {alerts: {stalled: 600s, group_lag: ".* 100000 10m", only_transactions: false}}}`,
+	} {
+		if !reflect.DeepEqual(rulesOf(`rules: {enabled: true}`, values), want) {
+			t.Errorf("%s changes the rules", values)
+		}
+	}
+	refused(t, "a setting of the rules in an instance", standalone, []string{minimal, withSidecars, `instances: {a: {config: {alerts: {exporter_down: 1m}}}}`},
+		[]string{"instances.a.config.alerts.exporter_down: the rules apply to all instances"})
 }
 
 func TestHelmRefusesWhatTheExporterRefuses(t *testing.T) {

@@ -38,7 +38,7 @@ var toggles = []struct{ name, values string }{
 	{"no Service", `{service: {enabled: false}}`},
 	{"a Service with annotations", `{service: {annotations: {a: b}}}`},
 	{"PodMonitor", `{monitor: {kind: PodMonitor, labels: {release: prometheus}, interval: 15s, scrapeTimeout: 10s, relabelings: [{targetLabel: team, replacement: a}], metricRelabelings: [{sourceLabels: [topic], regex: x, action: drop}]}}`},
-	{"PodMonitor of sidecars", `{monitor: {sidecars: true}}`},
+	{"PodMonitor of sidecars", `{monitor: {sidecars: true}, config: {alerts: {stalled: 3m}}, sidecarsHaveThresholds: true}`},
 	{"no secrets", `secrets: null`},
 	{"ServiceMonitor", `{service: {enabled: false}, monitor: {kind: ServiceMonitor}}`},
 	{"rules", `{rules: {enabled: true, labels: {release: prometheus}, alertLabels: {team: a}}}`},

@@ -19,7 +19,7 @@ import (
 func recipes(t *testing.T) string {
 	t.Helper()
 	var guides strings.Builder
-	for _, name := range []string{"tuning.md", "planned-work.md", "queries.md"} {
+	for _, name := range []string{"tuning.md", "planned-work.md", "queries.md", "../sidecars/alerts.md"} {
 		page, err := os.ReadFile("../../../docs/guides/" + name)
 		must(t, err)
 		guides.Write(page)
@@ -197,6 +197,20 @@ func TestRecipeAShorterLimitForOneTopic(t *testing.T) {
 		}
 		t.Run(name, s.check)
 	}
+}
+
+// From podsFail, slow and slow-job fall behind in both pods. Each pod has one partition of slow, and both
+// watch all partitions of slow-job.
+func TestRecipeAnObjectiveForTheSumOfAllPods(t *testing.T) {
+	const sum = "KafkaGroupLSOLagOfSidecars"
+	rules := recipe(t, "An objective for the sum of all pods", "yaml\n# sum.rules.yml\n")
+	rules = strings.NewReplacer(`="billing"`, `=~"healthy|slow.*"`, "> 1000", "> 400").Replace(rules)
+	const exceeds = podsFail + 4*minute
+	inTime := allOf(firesBetween(sum, exceeds+4*minute, exceeds+6*minute), notifiedBy(sum, exceeds+7*minute))
+	(&story{
+		length: exceeds + 8*minute, scrape: minute, ownRules: rules, exporters: sidecarsOfPods, setup: incidentsInPods, sameWith: []string{compact},
+		wanted: map[string]wanted{"healthy": nothing, "slow": inTime, "slow-job": inTime},
+	}).check(t)
 }
 
 func TestRecipeBlueAndGreen(t *testing.T) {

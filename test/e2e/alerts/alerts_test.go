@@ -73,33 +73,41 @@ func write(t *testing.T, file, content string) {
 	}
 }
 
-// thresholds are short enough for the demo workload. A hanging transaction is
-// confirmed before it counts as a stall, so its own alert fires first. A tenth
-// of the keep-firing time is longer than the evaluation interval.
-var thresholds = []string{
-	"--alerts.stalled=12s", "--alerts.group-blocked=14s", "--alerts.keep-firing=20s", "--alerts.exporter-stale=30s",
+// quick are the settings of an exporter whose thresholds are short enough for the demo workload. A hanging
+// transaction is confirmed before it counts as a stall, so its own alert fires first.
+var quick = []string{
+	"--cluster=demo", "--sweep.interval=1s", "--groups.still-after=15s", "--transactions.look-up-after=5s",
+	"--alerts.stalled=12s", "--alerts.group-blocked=14s",
 }
 
-// begin starts demo, Prometheus and Alertmanager.
+// serve starts an exporter, and returns its address.
+func serve(t *testing.T, brokers []string, flags ...string) string {
+	t.Helper()
+	return start(t, program.Path(t), append([]string{"serve", "--kafka.brokers=" + strings.Join(brokers, ","), "--web.listen-address=127.0.0.1:0"}, flags...)...).Address()
+}
+
+// begin starts the demo's workload, an exporter, Prometheus and Alertmanager.
 func begin(t *testing.T) *site {
 	t.Helper()
 	s := &site{webhook: newWebhook(t)}
 	demo := start(t, program.Path(t), "demo", "--web.listen-address=127.0.0.1:0")
-	s.exporter = demo.Await(`metrics  http://(\S+)/metrics\n`)[1]
 	s.brokers = strings.Split(demo.Await(`brokers  (\S+)\n`)[1], ",")
+	s.exporter = serve(t, s.brokers, quick...)
 	s.monitor(t, "group_wait: 30s", "group_wait: 1s", "group_interval: 5m", "group_interval: 1s", "group_interval: 1m", "group_interval: 1s")
 	s.crowd = s.startCrowd(t, t.TempDir(), program.Path(t))
 	s.native = s.startNative(t)
 	return s
 }
 
-// monitor starts Prometheus with the rules, and Alertmanager with the example configuration
-// after some replacements.
+// monitor starts Prometheus, which evaluates the rules every second, and Alertmanager with the example
+// configuration after some replacements.
 func (s *site) monitor(t *testing.T, replacements ...string) {
 	t.Helper()
 	folder := t.TempDir()
 	rules := filepath.Join(folder, "rules.yml")
-	write(t, rules, run(t, nil, program.Path(t), append([]string{"rules"}, thresholds...)...))
+	// A tenth of the keep-firing time is longer than the evaluation interval.
+	generated := run(t, nil, program.Path(t), "rules", "--alerts.keep-firing=20s", "--alerts.exporter-stale=30s")
+	write(t, rules, replaced(t, generated, "    interval: 1m\n", "", "    interval: 2m\n", ""))
 	routing := replaced(t, read(t, "docs/alertmanager.yml"), append(replacements, "http://127.0.0.1:9095", s.webhook.url)...)
 	alertmanager := startAlertmanager(t, folder, routing)
 
@@ -173,7 +181,7 @@ func (s *site) rulesAreHealthy(t *testing.T) (firing []string) {
 	for _, g := range reply.Data.Groups {
 		for _, r := range g.Rules {
 			rules++
-			if r.Health == "err" { // the rules that look back have a longer interval
+			if r.Health == "err" {
 				t.Errorf("rule %s is %s: %s", r.Name, r.Health, r.LastError)
 			}
 			for _, a := range r.Alerts {

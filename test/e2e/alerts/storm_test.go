@@ -2,7 +2,6 @@ package alerts
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lso-exporter/lso-exporter/simbroker"
-	"github.com/lso-exporter/lso-exporter/test/program"
 )
 
 // One transaction over 200 partitions of 10 topics, read by 20 groups, sends one page.
@@ -52,8 +50,7 @@ func TestOneTransactionIsOnePage(t *testing.T) {
 	}
 
 	s := &site{webhook: newWebhook(t)}
-	s.exporter = start(t, program.Path(t), "serve", "--kafka.brokers="+strings.Join(sim.Bootstrap(), ","), "--web.listen-address=127.0.0.1:0",
-		"--sweep.interval=2s", "--transactions.look-up-after=2s").Address()
+	s.exporter = serve(t, sim.Bootstrap(), "--sweep.interval=2s", "--transactions.look-up-after=2s", "--alerts.stalled=12s", "--alerts.group-blocked=14s")
 	s.monitor(t, "group_wait: 30s", "group_wait: 10s")
 	s.webhook.await(t, "KafkaLSOStalled", "firing", "topic-9")
 	alerts := s.webhook.received()

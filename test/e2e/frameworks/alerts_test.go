@@ -27,7 +27,7 @@ scrape_configs: [{job_name: lso-exporter, static_configs: [{targets: [%q]}]}]
 // startMonitoring starts the exporter and Prometheus, and returns Prometheus' address.
 func (s *site) startMonitoring(flags ...string) string {
 	exporter, prometheus := daemon.FreeAddress(s.t), daemon.FreeAddress(s.t)
-	s.write("rules.yml", s.run(s.path("lso-exporter"), append([]string{"rules"}, flags...)...))
+	s.write("rules.yml", s.run(s.path("lso-exporter"), "rules"))
 	s.start("exporter", s.path("lso-exporter"), append(flags, "--kafka.brokers="+s.bootstrap, "--web.listen-address="+exporter)...)
 	command := s.prometheusCommand(prometheus, fmt.Sprintf(prometheusConfig, evaluationInterval, exporter))
 	s.start("prometheus", command[0], command[1:]...)

@@ -1,3 +1,4 @@
+{{- include "lso-exporter.checkSidecarThresholds" . }}
 {{- if and .Values.rules.test (not .Values.rules.enabled) }}
   {{- fail "rules.test needs rules.enabled, because it tests the way that those rules take" }}
 {{- end }}
