@@ -11,8 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"gopkg.in/yaml.v3"
-
 	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -257,6 +255,9 @@ func TestDocumentedAlertsExist(t *testing.T) {
 	for _, a := range allAlerts(t) {
 		known[a.Name] = true
 	}
+	for _, name := range slices.Concat(ofRecipes, alertsIn(t, "../deploy/prometheus/test.rules.yml")) {
+		known[strings.TrimSuffix(name, ".+")] = true
+	}
 	documents, err := filepath.Glob("../docs/*")
 	if err != nil {
 		t.Fatal(err)
@@ -307,19 +308,6 @@ func defaults(t *testing.T) config.Alerts {
 // could resolve first and the consequence would send a notification. A warning must not
 // inhibit a page.
 func TestCausesOutlastConsequences(t *testing.T) {
-	content, err := os.ReadFile("../docs/alertmanager.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var example struct {
-		Rules []struct {
-			Sources []string `yaml:"source_matchers"`
-			Targets []string `yaml:"target_matchers"`
-		} `yaml:"inhibit_rules"`
-	}
-	if err := yaml.Unmarshal(content, &example); err != nil {
-		t.Fatal(err)
-	}
 	named := regexp.MustCompile(`^alertname =~? "(.*)"$`)
 	matching := func(matchers []string) (found []Alert) {
 		m := named.FindStringSubmatch(matchers[0])
@@ -335,7 +323,7 @@ func TestCausesOutlastConsequences(t *testing.T) {
 		return found
 	}
 	pairs := 0
-	for _, rule := range example.Rules {
+	for _, rule := range exampleConfiguration(t).Inhibitions {
 		for _, cause := range matching(rule.Sources) {
 			for _, consequence := range matching(rule.Targets) {
 				if cause.Severity == Warning && consequence.Severity == Critical {

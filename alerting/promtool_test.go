@@ -199,7 +199,7 @@ func TestRulesParse(t *testing.T) {
 	}
 }
 
-// Users copy the routes, so an alert with a new prefix would reach nobody after an upgrade.
+// The child routes group alerts by their prefix, and the routes that users have copied from 0.13.0 take no other.
 func TestEveryAlertHasARoutedPrefix(t *testing.T) {
 	routed := []string{"KafkaLSO", "KafkaTransaction", "KafkaProducers", "KafkaCoordinator", "KafkaGroup", "LSOExporter"}
 	for _, g := range All("", defaults(t)) {

@@ -3,6 +3,7 @@ package alerting
 import (
 	"cmp"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,6 +11,8 @@ import (
 	"time"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/lso-exporter/lso-exporter/internal/testutil/golden"
 )
 
 // A route is a node of Alertmanager's routing tree.
@@ -52,16 +55,99 @@ func (r route) of(t *testing.T, labels map[string]string) route {
 	return r
 }
 
-func exampleRoute(t *testing.T) route {
+// configuration is the part of Alertmanager's file that names alerts.
+type configuration struct {
+	Route       route
+	Inhibitions []struct {
+		Sources []string `yaml:"source_matchers"`
+		Targets []string `yaml:"target_matchers"`
+	} `yaml:"inhibit_rules"`
+}
+
+func exampleRoute(t *testing.T) route { return exampleConfiguration(t).Route }
+
+func exampleConfiguration(t *testing.T) (example configuration) {
 	content, err := os.ReadFile("../docs/alertmanager.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var example struct{ Route route }
 	if err := yaml.Unmarshal(content, &example); err != nil {
 		t.Fatal(err)
 	}
-	return example.Route
+	return example
+}
+
+// ofRecipes are patterns for the alerts that users copy from the manual, and that our routes take. The
+// last one is from the manual of 0.13.0.
+var ofRecipes = []string{"KafkaLSOStalledOn.+", "KafkaGroupLSOLagOfSidecars", "KafkaGroupBothColoursStopped"}
+
+// alertsIn returns the names of the alerts that some files define.
+func alertsIn(t *testing.T, pattern string) (names []string) {
+	files, err := filepath.Glob(pattern)
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no %s: %v", pattern, err)
+	}
+	for _, file := range files {
+		content, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range regexp.MustCompile(`(?m)^[ -]+alert: (\w+)$`).FindAllSubmatch(content, -1) {
+			names = append(names, string(m[1]))
+		}
+	}
+	return names
+}
+
+// The route lists its alerts, because other teams have alerts with the same prefixes.
+func TestTheRouteListsOurAlerts(t *testing.T) {
+	const indent, width = "          ", 110
+	names := slices.Concat(ofRecipes, alertsIn(t, "../deploy/prometheus/test.rules.yml"))
+	for _, a := range allAlerts(t) {
+		names = append(names, a.Name)
+	}
+	slices.Sort(names)
+	lines := []string{indent + names[0]}
+	for _, name := range slices.Compact(names)[1:] {
+		if len(lines[len(lines)-1])+len(name) > width {
+			lines = append(lines, indent)
+		}
+		lines[len(lines)-1] += "|" + name
+	}
+	matcher := `        - "alertname =~ \"\` + "\n" + strings.Join(lines, "\\\n") + `\""` + "\n"
+	golden.CheckSection(t, "../docs/alertmanager.yml", "# names: made by go test ./alerting -update\n", "        # end of names\n", matcher)
+}
+
+// The routes also serve the plain rules, the recipes and, during an upgrade, the last release's rules.
+func TestTheRouteTakesAllShippedAlerts(t *testing.T) {
+	unrouted := []string{"DeadLetters", "TopicNotWritten"} // their recipe says so
+	ours := exampleRoute(t).Routes[0]
+	for _, files := range []string{"../deploy/prometheus/*.rules.yml", "../test/e2e/alertoracle/testdata/released.rules.yml", "../docs/*/*.md"} {
+		for _, name := range alertsIn(t, files) {
+			if got := ours.matches(t, map[string]string{"alertname": name}); got == slices.Contains(unrouted, name) {
+				t.Errorf("the route takes %s of %s: %t; see ofRecipes", name, files, got)
+			}
+		}
+	}
+}
+
+// Our route comes first in a shared Alertmanager, and our inhibitions apply to all its alerts.
+func TestOtherTeamsKeepTheirAlerts(t *testing.T) {
+	example := exampleConfiguration(t)
+	for _, name := range []string{
+		"KafkaGroupLagHigh", "KafkaGroupLSOLagHigh", "KafkaGroupStoppedConsuming", "KafkaTransactionErrors", "KafkaProducersSlow",
+		"KafkaCoordinatorLoading", "KafkaLSOStuck", "LSOExporterMemoryHigh",
+	} {
+		labels := map[string]string{"alertname": name, "severity": "critical", "team": "search"}
+		if example.Route.Routes[0].matches(t, labels) {
+			t.Errorf("the route takes %s", name)
+		}
+		for _, i := range example.Inhibitions {
+			if (route{Matchers: i.Sources}).matches(t, labels) || (route{Matchers: i.Targets}).matches(t, labels) {
+				t.Errorf("%s is part of the inhibition %v", name, i)
+			}
+		}
+	}
 }
 
 // The page on a stall can come first. The deadline page then waits for its group_interval.

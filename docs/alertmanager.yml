@@ -7,7 +7,28 @@
 route:
   receiver: nobody
   routes:
-    - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers|Coordinator|Group).*|LSOExporter.*"]
+    # Only our alerts, and those of the manual's recipes. The backslashes join the lines into one matcher.
+    # Alerts of your own need a line here, or a route of yours.
+    - matchers:
+        # names: made by go test ./alerting -update
+        - "alertname =~ \"\
+          KafkaCoordinatorCompleting|KafkaCoordinatorOrLeaderSlow|KafkaCoordinatorOrPartitionDown\
+          |KafkaGroupBlockedByTransaction|KafkaGroupBothColoursStopped|KafkaGroupCommitsAhead\
+          |KafkaGroupCommitsLost|KafkaGroupFallingBehind|KafkaGroupLSOLagOfSidecars|KafkaGroupLSOLagOffsets\
+          |KafkaGroupLSOLagSeconds|KafkaGroupMassStop|KafkaGroupMayBeStopped|KafkaGroupOffsetCommitPending\
+          |KafkaGroupOffsetsMoved|KafkaGroupOffsetsRemoved|KafkaGroupPartitionsUnread\
+          |KafkaGroupRetentionImminent|KafkaGroupRetentionNear|KafkaGroupSkippedRecords|KafkaGroupStopped\
+          |KafkaLSOStalled|KafkaLSOStalledOn.+|KafkaProducersFencing|KafkaProducersNotCommitting\
+          |KafkaTransactionCompleting|KafkaTransactionDeliveryUnconfirmed|KafkaTransactionExposed\
+          |KafkaTransactionHanging|KafkaTransactionNearTimeout|KafkaTransactionOverdue\
+          |KafkaTransactionOwnerless|KafkaTransactionProofUnreadable|KafkaTransactionProofUnsaved\
+          |KafkaTransactionTimedOut|KafkaTransactionUnchecked|KafkaTransactionUndelivered\
+          |KafkaTransactionsAborting|LSOExporterAbsent|LSOExporterAlertsDropped|LSOExporterAuthenticationFailed\
+          |LSOExporterBlind|LSOExporterClusterConflict|LSOExporterConfigRejected|LSOExporterDown\
+          |LSOExporterIncomplete|LSOExporterOutdated|LSOExporterReloadFailed|LSOExporterRestarting\
+          |LSOExporterSelectsNothing|LSOExporterShardMissing|LSOExporterStale|LSOExporterTargetBlind\
+          |LSOExporterTargetDown|LSOExporterTestPage|LSOExporterTestTicket|LSOExporterUnauthorized\""
+        # end of names
       receiver: kafka-tickets
       group_wait: 30s       # lets a cause arrive in time to inhibit its consequences
       group_interval: 5m
@@ -98,7 +119,7 @@ inhibit_rules:
   # A group that has stopped or lost records also lags. An exporter omits those tickets itself,
   # but the page may come from another one.
   - source_matchers: [alertname =~ "KafkaGroupStopped|KafkaGroupCommitsLost"]
-    target_matchers: [alertname =~ "KafkaGroupMayBeStopped|KafkaGroupLSOLag.*|KafkaGroupFallingBehind|KafkaGroupOffsetCommitPending"]
+    target_matchers: [alertname =~ "KafkaGroupMayBeStopped|KafkaGroupLSOLagOffsets|KafkaGroupLSOLagSeconds|KafkaGroupLSOLagOfSidecars|KafkaGroupFallingBehind|KafkaGroupOffsetCommitPending"]
     equal: [cluster, group, topic]
 
 receivers:

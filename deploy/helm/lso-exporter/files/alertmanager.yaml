@@ -52,14 +52,14 @@ inhibitRules:
     targetMatch: [{matchType: =~, name: alertname, value: KafkaTransactionTimedOut|KafkaTransactionsAborting}, {matchType: '!=', name: missed_deadline, value: "true"}]
     equal: [__cluster__, application]
   - sourceMatch: [{matchType: =~, name: alertname, value: KafkaGroupStopped|KafkaGroupCommitsLost}]
-    targetMatch: [{matchType: =~, name: alertname, value: KafkaGroupMayBeStopped|KafkaGroupLSOLag.*|KafkaGroupFallingBehind|KafkaGroupOffsetCommitPending}]
+    targetMatch: [{matchType: =~, name: alertname, value: KafkaGroupMayBeStopped|KafkaGroupLSOLagOffsets|KafkaGroupLSOLagSeconds|KafkaGroupLSOLagOfSidecars|KafkaGroupFallingBehind|KafkaGroupOffsetCommitPending}]
     equal: [__cluster__, group, topic]
 route:
   receiver: kafka-tickets
   matchers:
     - matchType: =~
       name: alertname
-      value: Kafka(LSO|Transaction|Producers|Coordinator|Group).*|LSOExporter.*
+      value: KafkaCoordinatorCompleting|KafkaCoordinatorOrLeaderSlow|KafkaCoordinatorOrPartitionDown|KafkaGroupBlockedByTransaction|KafkaGroupBothColoursStopped|KafkaGroupCommitsAhead|KafkaGroupCommitsLost|KafkaGroupFallingBehind|KafkaGroupLSOLagOfSidecars|KafkaGroupLSOLagOffsets|KafkaGroupLSOLagSeconds|KafkaGroupMassStop|KafkaGroupMayBeStopped|KafkaGroupOffsetCommitPending|KafkaGroupOffsetsMoved|KafkaGroupOffsetsRemoved|KafkaGroupPartitionsUnread|KafkaGroupRetentionImminent|KafkaGroupRetentionNear|KafkaGroupSkippedRecords|KafkaGroupStopped|KafkaLSOStalled|KafkaLSOStalledOn.+|KafkaProducersFencing|KafkaProducersNotCommitting|KafkaTransactionCompleting|KafkaTransactionDeliveryUnconfirmed|KafkaTransactionExposed|KafkaTransactionHanging|KafkaTransactionNearTimeout|KafkaTransactionOverdue|KafkaTransactionOwnerless|KafkaTransactionProofUnreadable|KafkaTransactionProofUnsaved|KafkaTransactionTimedOut|KafkaTransactionUnchecked|KafkaTransactionUndelivered|KafkaTransactionsAborting|LSOExporterAbsent|LSOExporterAlertsDropped|LSOExporterAuthenticationFailed|LSOExporterBlind|LSOExporterClusterConflict|LSOExporterConfigRejected|LSOExporterDown|LSOExporterIncomplete|LSOExporterOutdated|LSOExporterReloadFailed|LSOExporterRestarting|LSOExporterSelectsNothing|LSOExporterShardMissing|LSOExporterStale|LSOExporterTargetBlind|LSOExporterTargetDown|LSOExporterTestPage|LSOExporterTestTicket|LSOExporterUnauthorized
   groupWait: 30s
   groupInterval: 5m
   repeatInterval: 12h
