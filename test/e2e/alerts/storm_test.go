@@ -62,7 +62,8 @@ func TestOneTransactionIsOnePage(t *testing.T) {
 			t.Errorf("%s also got %v", a.receiver, a.Labels)
 		}
 	}
-	if len(pages) != 1 || len(alerts) != 200 {
-		t.Errorf("%d alerts in the pages %v, want one page with 200", len(alerts), pages)
+	// Beyond 100 partitions, each of the five further topics has one alert.
+	if len(pages) != 1 || len(alerts) != 105 {
+		t.Errorf("%d alerts in the pages %v, want one page with 105", len(alerts), pages)
 	}
 }
