@@ -78,9 +78,6 @@ func TestOnlyExportersHaveThresholdsOnKafka(t *testing.T) {
 	_, want, _ := harness.Execute(t, "rules")
 	for _, key := range config.ExporterOnly() {
 		for _, value := range otherValues(key) {
-			if key == "applications" {
-				continue
-			}
 			written := "'" + value + "'"
 			if key == "applications" {
 				written = value

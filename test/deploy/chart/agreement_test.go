@@ -48,6 +48,7 @@ func TestThresholdsNeedAnExporter(t *testing.T) {
 		"alerts.stalled":           `alerts: {stalled: 3m}`,
 		"alerts.commits":           `alerts: {commits: "${COMMITS}"}`,
 		"alerts.group_stopped":     `alerts: {group_stopped: 0}`,
+		"applications":             `applications: [{name: billing, groups: billing}]`,
 		"alerts.group_lag":         `alerts: {group_lag: []}`,
 		"alerts.only_transactions": `alerts: {only_transactions: true}`,
 	} {
@@ -70,6 +71,41 @@ func TestThresholdsNeedAnExporter(t *testing.T) {
 	}
 	refused(t, "a setting of the rules in an instance", standalone, []string{minimal, withSidecars, `instances: {a: {config: {alerts: {exporter_down: 1m}}}}`},
 		[]string{"instances.a.config.alerts.exporter_down: the rules apply to all instances"})
+}
+
+// everyField is an entry of applications. Helm can print its million as 1e+06.
+const everyField = `{name: billing, team: payments, groups: "billing-(blue|green)", take_turns: true, transactional_ids: tx-bill-.*, ` +
+	`commit_interval: 10s, transaction_duration: 5s, page_after: 2m, max_lag: 1m, max_lag_offsets: 1000000}`
+
+// The exporters of both charts load an entry as it was written.
+func TestApplicationsReachTheExporters(t *testing.T) {
+	const config = `config: {applications: [` + everyField + `]}`
+	loaded := func(config string) any {
+		output, err := runExporter(t, "config print", config)
+		if err != nil {
+			t.Fatalf("%v\n%s", err, output)
+		}
+		return parseYAML(t, string(output)).at("applications", 0)
+	}
+	want := loaded(`{kafka: {brokers: "a:1"}, applications: [` + everyField + `]}`)
+	for name, files := range map[string]map[string]string{
+		"standalone": mustRender(t, standalone, "1.37.3", minimal, config),
+		"shards":     mustRender(t, standalone, "1.37.3", minimal, config, `shards: 2`),
+		"instance":   mustRender(t, standalone, "1.37.3", minimal, `instances: {a: {`+config+`}}`),
+		"sidecar":    mustRender(t, application, "1.37.3", minimalSidecar, library+": {"+config+"}"),
+	} {
+		if got := loaded(only(t, files, "ConfigMap").text("data", "lso-exporter.yml")); want == nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+}
+
+// A team in rules.alertLabels is for the alerts that have none.
+func TestAnAlertKeepsItsTeam(t *testing.T) {
+	rules := manifests(mustRender(t, standalone, "1.37.3", minimal, `rules: {enabled: true, alertLabels: {team: platform}}`))
+	if strings.Contains(rules, "team: platform") || !strings.Contains(rules, "{{if $labels.team}}{{$labels.team}}{{else}}platform{{end}}") {
+		t.Error("rules.alertLabels replaces the team of an application")
+	}
 }
 
 func TestHelmRefusesWhatTheExporterRefuses(t *testing.T) {
@@ -99,12 +135,25 @@ func TestHelmRefusesWhatTheExporterRefuses(t *testing.T) {
 		broker + `}, alerts: {group_lag: [a 1]}`:                                                    "alerts.group_lag",
 		broker + `}, scope: {kind: auto}, granularity: topic`:                                       "granularity",
 		broker + `}, alerts: {grafana_url: "https://g/?orgId=1"}`:                                   "alerts.grafana_url",
-		broker + `}, sample_limit: 50k`:                                                             "sample_limit",
-		broker + `}, sample_limit: -1`:                                                              "sample_limit",
-		broker + `}, scope: {kind: auto}, granularity: compact, sample_limit: 1500000`:              "",
-		broker + `}, scope: {pod: a}`:                                                               "scope.pod",
-		broker + `}, scope: {kind: assigned}`:                                                       "scope.kind",
-		broker + `}, web: {telemetry_path: m}`:                                                      "web.telemetry_path",
+		broker + `}, applications: [` + everyField + `, {name: b, transactional_ids: [b, c], take_turns: false}]`: "",
+		broker + `}, applications: [{groups: a}]`:                                                  "name",
+		broker + `}, applications: [{name: other, groups: a}]`:                                     "name",
+		broker + `}, applications: [{name: a, groups: a}, {name: a, groups: b}]`:                   "name",
+		broker + `}, applications: [{name: a}]`:                                                    "matches nothing",
+		broker + `}, applications: [{name: a, groups: "*"}]`:                                       "groups",
+		broker + `}, applications: [{name: a, groups: a, team: ""}]`:                               "team",
+		broker + `}, applications: [{name: a, transactional_ids: a, max_lag: 1m}]`:                 "only to groups",
+		broker + `}, applications: [{name: a, groups: a, max_lag_offsets: 0}]`:                     "max_lag_offsets",
+		broker + `}, applications: [{name: a, groups: a, page_after: 10s}]`:                        "page_after",
+		broker + `}, applications: [{name: a, groups: a, page_after: 2m}], sweep: {interval: 1m}`:  "page_after",
+		`clusters: [{cluster: a, ` + broker + `}, applications: [` + everyField + `]}]`:            "",
+		`clusters: [{cluster: a, ` + broker + `}, applications: [{name: a, groups: a, taem: b}]}]`: "taem",
+		broker + `}, sample_limit: 50k`:                                                            "sample_limit",
+		broker + `}, sample_limit: -1`:                                                             "sample_limit",
+		broker + `}, scope: {kind: auto}, granularity: compact, sample_limit: 1500000`:             "",
+		broker + `}, scope: {pod: a}`:                                                              "scope.pod",
+		broker + `}, scope: {kind: assigned}`:                                                      "scope.kind",
+		broker + `}, web: {telemetry_path: m}`:                                                     "web.telemetry_path",
 		`kafka: {bootstrap_servers: "SSL://a:1, [::1]:2", tls: {enabled: "Yes"}}, topics: {include: [a, b]}, log: {level: WARNING}, audit: {interval: 1d}`: "",
 	} {
 		config = "{" + config + "}"

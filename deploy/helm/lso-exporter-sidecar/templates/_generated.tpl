@@ -21,6 +21,7 @@ alerts.pending_commit: {kind: duration, default: "5m", min: 1000, max: 604800000
 alerts.producers_failing: {kind: duration, default: "5m", min: 0, max: 604800000, exporterOnly: true}
 alerts.runbooks: {kind: text, default: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/"}
 alerts.stalled: {kind: duration, default: "10m", min: 1000, max: 604800000, exporterOnly: true}
+applications: {kind: list of applications, default: [], fields: {commit_interval: {kind: duration, min: 1000, max: 604800000}, groups: {kind: regular expression}, max_lag: {kind: duration, min: 1000, max: 9223372036854}, max_lag_offsets: {kind: number}, name: {kind: text}, page_after: {kind: duration, min: 60000, max: 604800000}, take_turns: {kind: boolean}, team: {kind: text}, transaction_duration: {kind: duration, min: 1000, max: 604800000}, transactional_ids: {kind: regular expression}}, exporterOnly: true}
 audit.interval: {kind: duration, default: "10m", min: 10000, max: 86400000}
 cluster: {kind: text, default: ""}
 cluster_label: {kind: text, default: "cluster"}
@@ -393,15 +394,14 @@ at, the prefix of messages. No message quotes a value.
     {{- if not (or (regexMatch `^(file:.+|\$\{\w+\})?$` $value) (regexMatch `(ca|cert)_pem$` $key)) }}
       {{ $key }} would be stored in a ConfigMap: put it into a Secret, list that under secrets, and refer to it as file:/etc/lso-exporter/secrets/NAME/KEY
     {{- end }}
+  {{- else if eq $setting.kind "list of applications" }}
+    {{- include "lso-exporter-sidecar.applicationFaults" (list $value $setting.fields) }}
   {{- else if or (not $value) (contains "${" (toString $value)) }}
     {{- if and (not $value) (regexMatch `\.include$|^kafka.client_id$` $key) }}
       {{ $key }} is empty: remove it to use the default
     {{- end }}
   {{- else if eq $setting.kind "duration" }}
-    {{- $millis := include "lso-exporter-sidecar.millis" $value | float64 }}
-    {{- if or (lt $millis $setting.min) (gt $millis $setting.max) }}
-      {{ $key }} must be from {{ include "lso-exporter-sidecar.duration" $setting.min }} to {{ include "lso-exporter-sidecar.duration" $setting.max }}
-    {{- end }}
+    {{- include "lso-exporter-sidecar.durationFault" (list $key $value $setting) }}
   {{- else if eq $setting.kind "regular expression" }}
     {{- include "lso-exporter-sidecar.regexpFault" (list $key $value) }}
   {{- else if eq $setting.kind "list of patterns" }}
@@ -430,6 +430,49 @@ at, the prefix of messages. No message quotes a value.
   {{- else if and (eq $key "web.telemetry_path") (or (not (regexMatch `^(/[\w.~-]+)+$` $value)) (regexMatch `^/(healthz|readyz|config|api/report)$` $value)) }}
     {{ $key }} must be an unused path, such as /metrics
   {{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Takes a list: the entries of applications, and the declarations of their fields. */}}
+{{- define "lso-exporter-sidecar.applicationFaults" -}}
+{{- $names := dict "other" true }}{{/* which stands for all unnamed producers */}}
+{{- range $i, $entry := first . }}
+  {{- $at := printf "applications[%d]" $i }}
+  {{- $name := toString $entry.name }}
+  {{- if or (kindIs "invalid" $entry.name) (not (trim $name)) (hasKey $names $name) }}
+    {{ $at }}.name must be set, and differ from "other" and from the names of earlier entries
+  {{- else if not (or $entry.groups $entry.transactional_ids) }}
+    {{ $at }} matches nothing: add groups, transactional_ids or both
+  {{- end }}
+  {{- $_ := set $names $name true }}
+  {{- range $key, $value := $entry }}
+    {{- $field := get (last $) $key }}
+    {{- $text := join "|" $value }}
+    {{- $path := print $at "." $key }}
+    {{- if not $field }}
+      {{ $path }} is unknown: use {{ keys (last $) | sortAlpha | join ", " }}
+    {{- else if not (trim $text) }}
+      {{ $path }} is empty: remove it
+    {{- else if or (contains "${" $text) (and (eq $field.kind "boolean") (regexMatch "(?i)^(false|no|off|0)$" $text)) }}
+    {{- else if and (not $entry.groups) (has $key (list "take_turns" "commit_interval" "max_lag" "max_lag_offsets")) }}
+      {{ $path }} applies only to groups: add groups, or remove it
+    {{- else if eq $field.kind "duration" }}
+      {{- include "lso-exporter-sidecar.durationFault" (list $path $text $field) }}
+    {{- else if eq $field.kind "regular expression" }}
+      {{- include "lso-exporter-sidecar.regexpFault" (list $path $text) }}
+    {{- else if and (eq $key "max_lag_offsets") (not (regexMatch `^([1-9]\d*|[\d.]+e\+\d+)$` $text)) }}
+      {{ $path }} must be a whole number above 0, such as 1000
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Takes a list: the key, the value and its declaration. */}}
+{{- define "lso-exporter-sidecar.durationFault" -}}
+{{- $millis := include "lso-exporter-sidecar.millis" (index . 1) | float64 }}
+{{- $bounds := last . }}
+{{- if or (lt $millis $bounds.min) (gt $millis $bounds.max) }}
+  {{ first . }} must be from {{ include "lso-exporter-sidecar.duration" $bounds.min }} to {{ include "lso-exporter-sidecar.duration" $bounds.max }}
 {{- end }}
 {{- end -}}
 
@@ -530,7 +573,7 @@ at, the prefix of messages. No message quotes a value.
 
 {{- define "lso-exporter-sidecar.timeoutFaults" -}}
 {{- $millis := dict }}
-{{- $settings := pick . "sweep.interval" "sweep.timeout" "kafka.request_timeout" "alerts.exporter_stale" }}
+{{- $settings := pick . "sweep.interval" "sweep.timeout" "kafka.request_timeout" "alerts.exporter_stale" "transactions.look_up_after" }}
 {{- range $key, $value := $settings }}
   {{- $_ := set $millis (splitList "." $key | last) (include "lso-exporter-sidecar.millis" $value | int64) }}
 {{- end }}
@@ -541,5 +584,12 @@ at, the prefix of messages. No message quotes a value.
   kafka.request_timeout must not exceed sweep.timeout
 {{- else if and $millis.exporter_stale (lt $millis.exporter_stale (mul $millis.interval 3)) }}
   alerts.exporter_stale must be at least three times sweep.interval
+{{- else }}
+  {{- range $i, $entry := .applications }}
+    {{- $pageAfter := include "lso-exporter-sidecar.millis" $entry.page_after | int64 }}
+    {{- if and $pageAfter (lt $pageAfter (add $millis.look_up_after (mul $millis.interval 3))) }}
+      applications[{{ $i }}].page_after must be at least transactions.look_up_after plus three times sweep.interval
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- end -}}

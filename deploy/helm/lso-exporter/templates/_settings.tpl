@@ -21,6 +21,7 @@ alerts.pending_commit: {kind: duration, default: "5m", min: 1000, max: 604800000
 alerts.producers_failing: {kind: duration, default: "5m", min: 0, max: 604800000, exporterOnly: true}
 alerts.runbooks: {kind: text, default: "https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/"}
 alerts.stalled: {kind: duration, default: "10m", min: 1000, max: 604800000, exporterOnly: true}
+applications: {kind: list of applications, default: [], fields: {commit_interval: {kind: duration, min: 1000, max: 604800000}, groups: {kind: regular expression}, max_lag: {kind: duration, min: 1000, max: 9223372036854}, max_lag_offsets: {kind: number}, name: {kind: text}, page_after: {kind: duration, min: 60000, max: 604800000}, take_turns: {kind: boolean}, team: {kind: text}, transaction_duration: {kind: duration, min: 1000, max: 604800000}, transactional_ids: {kind: regular expression}}, exporterOnly: true}
 audit.interval: {kind: duration, default: "10m", min: 10000, max: 86400000}
 cluster: {kind: text, default: ""}
 cluster_label: {kind: text, default: "cluster"}

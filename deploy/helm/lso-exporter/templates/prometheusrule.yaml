@@ -16,8 +16,8 @@
   {{- $_ := set $spec "groups" (append $spec.groups $test) }}
 {{- end }}
 {{- $labels := deepCopy (.Values.rules.alertLabels | default dict) }}
-{{- /* These labels tell alerts apart, so an alert's own value wins. */}}
-{{- range $name, $value := pick $labels "application" "group" "topic" "partition" "broker" "objective" "job" "instance" "shard" }}
+{{- /* These labels tell alerts apart or route them, so an alert's own value wins. */}}
+{{- range $name, $value := pick $labels "application" "team" "group" "topic" "partition" "broker" "objective" "job" "instance" "shard" }}
   {{- $_ := set $labels $name (printf "{{if $labels.%s}}{{$labels.%s}}{{else}}%v{{end}}" $name $name $value) }}
 {{- end }}
 {{- if and (.Values.alertmanager).enabled (not (.Values.alertmanager).keepNamespace) }}
