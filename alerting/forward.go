@@ -117,6 +117,10 @@ func (s scope) forward(k *condition.Kind) Alert {
 
 // unlessPagedElsewhere continues the rule of a stall. An exporter withholds a stall for which another
 // of its pages stands, but that page may come from another exporter.
+//
+// Every stop of a declared application has the label application, even if its producers work. So a stall that
+// began after the stop is a new problem, as it is for an exporter. Two exporters can differ by a minute in
+// the age of their reports.
 func (s scope) unlessPagedElsewhere() string {
 	return s.expand(fmt.Sprintf(`
 # A stall does not begin while another exporter pages for its transaction or its application's group.
@@ -124,16 +128,21 @@ unless on($cluster,topic,partition) ((
   lso_exporter:alert{alertname=~%[1]q}
   or ALERTS{alertname=~%[1]q}
   or lso_exporter:alert{alertname="KafkaLSOStalled"} and on($cluster,application) ALERTS{alertname="KafkaGroupStopped",application!=""}
+    unless on($cluster,id) kafka_alert_seconds{alertname="KafkaLSOStalled"} + 60 < on($cluster,application) group_left()
+      min by($cluster,application) (kafka_alert_seconds{alertname="KafkaGroupStopped"} and on($cluster,id) lso_exporter:firing{})
 ) unless on($cluster,topic,partition) ALERTS{alertname="KafkaLSOStalled"})`, strings.Join(alert.SupersededBy(condition.Stalled), "|")))
 }
 
 // routingOf returns the labels that a kind's alert can have beyond its subject.
 func (s scope) routingOf(k *condition.Kind) (labels []string) {
-	if k.OfTransaction || k.Alert == condition.Stopped.Alert {
+	if k.OfTransaction || k.Level == condition.GroupTopic || k.Level == condition.GroupPartition {
 		labels = append(labels, "application")
 	}
-	if k.Level != condition.Broker && k.Level != condition.Cluster && s.ClusterLabel != namespaceLabel {
-		labels = append(labels, namespaceLabel)
+	if k.Level != condition.Broker && k.Level != condition.Cluster {
+		labels = append(labels, "team")
+		if s.ClusterLabel != namespaceLabel {
+			labels = append(labels, namespaceLabel)
+		}
 	}
 	if k == condition.Unavailable {
 		labels = append(labels, "affects")

@@ -164,7 +164,7 @@ func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
 	for _, a := range allAlerts(t) {
 		labels := slices.Concat(a.Subject, a.Routing)
 		owner := "application" // a blocked group belongs to the incident of its blocker
-		if !slices.Contains(labels, owner) || a.Name == "KafkaGroupStopped" {
+		if !slices.Contains(labels, owner) || (slices.Contains(a.Subject, "group") && a.Name != "KafkaGroupBlockedByTransaction") {
 			owner = "group"
 		}
 		if !slices.Contains(labels, owner) {

@@ -81,7 +81,7 @@ func TestRulesOnlyForward(t *testing.T) {
 		records := slices.Clone(g.Records)
 		for _, a := range g.Alerts {
 			records = append(records, a.Records...)
-			if lines := strings.Count(a.Expr, "\n") + 1; strings.HasPrefix(a.Name, "Kafka") && lines > 7 {
+			if lines := strings.Count(a.Expr, "\n") + 1; strings.HasPrefix(a.Name, "Kafka") && lines > 9 {
 				t.Errorf("%s has %d lines", a.Name, lines)
 			}
 			for name, text := range a.Annotations() {

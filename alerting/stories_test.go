@@ -38,4 +38,4 @@ func watched(c *cluster) *exporter { return &exporter{of: c, instance: "a:10308"
 func readable(name string) *cluster { return &cluster{name: name, partitions: 1} }
 func empty(name string) *cluster    { return &cluster{name: name} }
 
-var stories = slices.Concat(forwardStories, memoryStories, massStopStories, exporterStories, restartStories, sidecarStories, unconfirmedStories)
+var stories = slices.Concat(forwardStories, memoryStories, teamStories, massStopStories, exporterStories, restartStories, sidecarStories, unconfirmedStories)

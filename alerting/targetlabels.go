@@ -16,8 +16,8 @@ const replacedFor = 15 * time.Minute
 // ownLabels are the labels by which the rules identify, join or select alerts. sample_limit omits none of
 // these metrics. The limits repeat two labels of the alerts, because they exist before an incident.
 var ownLabels = []struct{ metric, labels string }{
-	{"kafka_alert_seconds", "id episode subject alertname severity group topic partition broker objective application " +
-		"affects missed_deadline never_seen due configured partial writes"},
+	{"kafka_alert_seconds", "id episode subject alertname severity group topic partition broker objective application application_team " +
+		"affects missed_deadline never_seen due partial writes"},
 	{"kafka_alert_due_after_seconds", "witnessed"},
 	{"kafka_alert_limit_seconds", "group application pause started declared mature"},
 	{shardInfo, "shard shards"},

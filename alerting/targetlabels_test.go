@@ -39,7 +39,7 @@ func reportedLabels(t *testing.T, input promtool.Input) (names []string) {
 
 // Every label of every metric is replaced here. A new label of an alert must get a ticket, or be listed as a text.
 func TestEveryReplacedLabelOfAnAlertGetsOneTicket(t *testing.T) {
-	texts := []string{"summary", "next_step", "detail", "transactional_id", "verdict", "deadline", "last_stable_offset", "blocked_groups"}
+	texts := []string{"summary", "next_step", "detail", "transactional_id", "verdict", "deadline", "last_stable_offset", "blocked_groups", "configured"}
 	wanted := map[string]bool{"shards": true, "cluster_id": true, "selection": true, "kind": true}
 	var series []string
 	for _, m := range metrics.Catalogue() {

@@ -71,6 +71,8 @@ type report struct {
 	cause           condition.Cause
 	writes, ticking bool
 	blocked         []string
+	// team and application are those of a declaration. application applies to a report without a transaction.
+	team, application string
 	// command replaces the usual one.
 	command string
 }
@@ -104,6 +106,8 @@ type exporter struct {
 	instance string
 	// workload is the NAMESPACE/NAME of a sidecar, whose instance is also its pod's name.
 	workload string
+	// targetLabels are further labels of its target. A series' own label wins, as with honor_labels.
+	targetLabels map[string]string
 	// up is when the exporter can be scraped (nil: always). frozen is when it
 	// repeats its last values (nil: never).
 	up, frozen present
@@ -216,6 +220,7 @@ func (e *exporter) scrape(m float64) map[string]float64 {
 			}
 		}
 		l := e.target()
+		maps.Copy(l, e.targetLabels)
 		if e.of.name != "" && name != reloadSuccessful && name != processStart { // those are of the process
 			l["cluster"] = e.of.name
 		}
@@ -324,8 +329,11 @@ func alertFamilies(view *lag.View, conditions *condition.Set, alerts *alert.Set)
 func (r report) alert(m, started float64) alert.Alert {
 	a := alert.Alert{
 		Key: alert.Key{Name: r.kind.Alert, Subject: r.Subject}, Kind: r.kind, State: alert.Pending,
-		For: minutes(m - r.from), DueAfter: minutes(r.dueAfter), Episode: r.episode,
+		For: minutes(m - r.from), DueAfter: minutes(r.dueAfter), Episode: r.episode, Team: r.team,
 		Text: alert.Text{Title: "The title", Step: "The step.", Command: cmp.Or(r.command, "the command"), Detail: "The detail."},
+	}
+	if r.application != "" {
+		a.Subject.Application = r.application
 	}
 	if !r.dated && started > r.from {
 		a.For = minutes(m - started)
@@ -375,7 +383,7 @@ func (w *world) check(t *testing.T) {
 		}
 		var got []string
 		for _, m := range labelName.FindAllStringSubmatch(quoted.ReplaceAllString("{"+rest, ""), -1) {
-			if !slices.Contains([]string{"cluster", "job", "instance", "namespace", "pod"}, m[1]) {
+			if !slices.Contains([]string{"cluster", "job", "instance", "namespace", "pod", "team"}, m[1]) {
 				got = append(got, m[1])
 			}
 		}

@@ -20,7 +20,7 @@ var takenLabels = strings.Fields(`job instance le quantile alertname alertstate 
 	kind error api collector label metric selection shard shards version revision goversion fingerprint granularity
 	id address host port rack name offset check outcome cluster_id controller internal dir value
 	subject due configured declared partial witnessed writes summary next_step last_stable_offset blocked_groups mass_stop missed_deadline never_seen affects lso_canary
-	mature pause started team`)
+	mature pause started team application_team`)
 
 // CheckClusterLabel returns an error unless name can be the label of the cluster's name.
 func CheckClusterLabel(name string) error {

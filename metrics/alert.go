@@ -19,7 +19,7 @@ import (
 // The labels of an alert's series, in the order of the functions that return their values.
 var (
 	joinLabels        = []string{"id", "episode", "subject"}
-	subjectLabels     = []string{"alertname", "severity", "group", "topic", "partition", "broker", "objective", "application", "team"}
+	subjectLabels     = []string{"alertname", "severity", "group", "topic", "partition", "broker", "objective", "application", "application_team"}
 	verdictLabels     = []string{"due", "configured", "shard"}
 	textLabels        = []string{"summary", "next_step", "detail"}
 	transactionLabels = []string{"transactional_id", "verdict", "deadline", "last_stable_offset", "blocked_groups", "partial", "writes"}

@@ -65,7 +65,7 @@ groups:
       - record: lso_exporter:firing
         expr: |
           # The alerts that fire, with the id that exporters give them.
-          group by(cluster,id,group,application,namespace,mass_stop,never_seen) (
+          group by(cluster,id,group,application,team,namespace,mass_stop,never_seen) (
             label_join(
               group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
@@ -178,6 +178,11 @@ groups:
             ) unless on(cluster,id) lso_exporter:firing,
             "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )))
+          # Any exporter that knows the team gives it. Exporters use another name for it, because many targets have a label team.
+          * on(cluster,id) group_left(team) topk by(cluster,id) (1,
+            group by(cluster,id,team) (label_replace(kafka_alert_seconds{application_team!=""}, "team", "$1", "application_team", "(.*)"))
+            or on(cluster,id) group by(cluster,id) (kafka_alert_seconds{application_team=""})
+          )
       - record: lso_exporter:report_with_groups
         expr: |
           # The best report on each partition that blocks groups. A producer's sidecar watches no group, so
@@ -193,7 +198,7 @@ groups:
           # The best report of each alert, with the alert's labels. The value is when it was last reported.
           # A firing alert keeps its labels, or it would page again.
           time() * topk by(cluster,id) (1, lso_exporter:firing or on(cluster,id) lso_exporter:first_labels)
-          + on(cluster,id) group_right(application,namespace,mass_stop,never_seen) 0 * topk by(cluster,id) (1,
+          + on(cluster,id) group_right(application,team,namespace,mass_stop,never_seen) 0 * topk by(cluster,id) (1,
             (lso_exporter:report_with_groups and on(cluster,id) lso_exporter:reported{last_stable_offset!=""})
             or on(cluster,id) lso_exporter:reported{partial=""}
             or on(cluster,id) lso_exporter:reported{partial="true"}
@@ -217,12 +222,14 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaLSOStalled
         expr: |
-          topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaLSOStalled"}))
+          topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaLSOStalled"}))
           # A stall does not begin while another exporter pages for its transaction or its application's group.
           unless on(cluster,topic,partition) ((
             lso_exporter:alert{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
             or ALERTS{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
             or lso_exporter:alert{alertname="KafkaLSOStalled"} and on(cluster,application) ALERTS{alertname="KafkaGroupStopped",application!=""}
+              unless on(cluster,id) kafka_alert_seconds{alertname="KafkaLSOStalled"} + 60 < on(cluster,application) group_left()
+                min by(cluster,application) (kafka_alert_seconds{alertname="KafkaGroupStopped"} and on(cluster,id) lso_exporter:firing)
           ) unless on(cluster,topic,partition) ALERTS{alertname="KafkaLSOStalled"})
         keep_firing_for: 5m
         labels:
@@ -244,7 +251,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionNearTimeout
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail,deadline) (lso_exporter:alert{alertname="KafkaTransactionNearTimeout"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail,deadline) (lso_exporter:alert{alertname="KafkaTransactionNearTimeout"}))
         keep_firing_for: 5m
         labels:
           blocked_groups: ""
@@ -268,7 +275,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionHanging
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionHanging"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionHanging"}))
         keep_firing_for: 5m
         labels:
           blocked_groups: ""
@@ -290,7 +297,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaGroupStopped
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -336,7 +343,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/broker-too-slow.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionOwnerless
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOwnerless"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOwnerless"}))
         keep_firing_for: 5m
         labels:
           blocked_groups: ""
@@ -358,7 +365,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionOverdue
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOverdue"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOverdue"}))
         keep_firing_for: 5m
         labels:
           blocked_groups: ""
@@ -380,7 +387,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaGroupBlockedByTransaction
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,namespace,summary,next_step,transactional_id,verdict,detail) (lso_exporter:alert{alertname="KafkaGroupBlockedByTransaction"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,summary,next_step,transactional_id,verdict,detail) (lso_exporter:alert{alertname="KafkaGroupBlockedByTransaction"}))
         keep_firing_for: 3m
         labels:
           detail: ""
@@ -398,7 +405,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionUndelivered
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUndelivered"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUndelivered"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -412,7 +419,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/undelivered-records.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaProducersNotCommitting
-        expr: topk by(cluster,application) (1, max by(cluster,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersNotCommitting"}))
+        expr: topk by(cluster,application) (1, max by(cluster,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersNotCommitting"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -426,7 +433,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/producers-not-committing.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsLost
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsLost"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsLost"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -440,7 +447,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-lost.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupSkippedRecords
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupSkippedRecords"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupSkippedRecords"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -454,7 +461,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/skipped-records.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupRetentionImminent
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionImminent"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionImminent"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -490,7 +497,7 @@ groups:
     interval: 1m
     rules:
       - alert: KafkaTransactionCompleting
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionCompleting"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionCompleting"}))
         keep_firing_for: 5m
         labels:
           blocked_groups: ""
@@ -511,7 +518,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionExposed
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionExposed"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionExposed"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -525,7 +532,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exposed-records.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionUnchecked
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUnchecked"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUnchecked"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -567,7 +574,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/proof-files.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
-        expr: topk by(cluster,application) (1, max by(cluster,application,namespace,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
+        expr: topk by(cluster,application) (1, max by(cluster,application,team,namespace,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
         keep_firing_for: 3m
         labels:
           detail: ""
@@ -581,7 +588,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-timed-out.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionsAborting
-        expr: topk by(cluster,application) (1, max by(cluster,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
+        expr: topk by(cluster,application) (1, max by(cluster,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
         keep_firing_for: 3m
         labels:
           detail: ""
@@ -595,7 +602,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transactions-aborting.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaProducersFencing
-        expr: topk by(cluster,application) (1, max by(cluster,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersFencing"}))
+        expr: topk by(cluster,application) (1, max by(cluster,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersFencing"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -623,7 +630,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/coordinator-completing.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupMayBeStopped
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,never_seen,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupMayBeStopped"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,never_seen,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupMayBeStopped"}))
         keep_firing_for: 3m
         labels:
           detail: ""
@@ -637,7 +644,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-may-be-stopped.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetCommitPending
-        expr: topk by(cluster,group,topic,partition) (1, max by(cluster,group,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetCommitPending"}))
+        expr: topk by(cluster,group,topic,partition) (1, max by(cluster,group,topic,partition,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetCommitPending"}))
         keep_firing_for: 3m
         labels:
           detail: ""
@@ -651,7 +658,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/pending-offset-commits.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsAhead
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsAhead"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsAhead"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -665,7 +672,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/commits-ahead.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupPartitionsUnread
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupPartitionsUnread"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupPartitionsUnread"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -679,7 +686,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/partitions-unread.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetsRemoved
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsRemoved"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsRemoved"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -693,7 +700,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/offsets-removed.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetsMoved
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsMoved"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsMoved"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -707,7 +714,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/offsets-moved.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupRetentionNear
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionNear"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionNear"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -721,7 +728,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/retention-deadline.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupFallingBehind
-        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupFallingBehind"}))
+        expr: topk by(cluster,group,topic) (1, max by(cluster,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupFallingBehind"}))
         keep_firing_for: 3m
         labels:
           detail: ""
@@ -736,7 +743,7 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionDeliveryUnconfirmed
         expr: |
-          topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,namespace,next_step,episode) (
+          topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,team,namespace,next_step,episode) (
             last_over_time(lso_exporter:alert{alertname="KafkaTransactionUndelivered", episode!=""}[12h])
             unless on(cluster,id,episode) last_over_time(kafka_alert_settled_info[1d])
             unless on(cluster,id) lso_exporter:alert{alertname="KafkaTransactionUndelivered"}
@@ -758,7 +765,7 @@ groups:
     interval: 2m
     rules:
       - alert: KafkaGroupLSOLagOffsets
-        expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagOffsets"}))
+        expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,application,team,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagOffsets"}))
         keep_firing_for: 2m
         labels:
           detail: ""
@@ -772,7 +779,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/group-lag.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaGroupLSOLagSeconds
-        expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
+        expr: topk by(cluster,group,topic,objective) (1, max by(cluster,group,topic,application,team,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
         keep_firing_for: 2m
         labels:
           detail: ""
@@ -986,11 +993,11 @@ groups:
             or label_replace(last_over_time(kafka_alert_seconds{exported_broker!=""}[15m]), "target_label", "broker", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_objective!=""}[15m]), "target_label", "objective", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_application!=""}[15m]), "target_label", "application", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_application_team!=""}[15m]), "target_label", "application_team", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_affects!=""}[15m]), "target_label", "affects", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_missed_deadline!=""}[15m]), "target_label", "missed_deadline", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_never_seen!=""}[15m]), "target_label", "never_seen", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_due!=""}[15m]), "target_label", "due", "", "")
-            or label_replace(last_over_time(kafka_alert_seconds{exported_configured!=""}[15m]), "target_label", "configured", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_partial!=""}[15m]), "target_label", "partial", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_writes!=""}[15m]), "target_label", "writes", "", "")
             or label_replace(last_over_time(kafka_alert_due_after_seconds{exported_witnessed!=""}[15m]), "target_label", "witnessed", "", "")

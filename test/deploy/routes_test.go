@@ -87,6 +87,23 @@ func TestExceptionsToTheRoutes(t *testing.T) {
 	}
 }
 
+func TestRouteByTeam(t *testing.T) {
+	_, route, _ := strings.Cut(string(read(t, "../../docs/guides/routing.md")), "# alertmanager.yml: the route of a team")
+	route, _, _ = strings.Cut(route, "\n```")
+	folder := withRoutes(t, strings.ReplaceAll(route, "\n", "\n"+childIndent), snippet(t, "routing.md", "yaml\n# alertmanager.yml: a further receiver", "  "))
+	for labels, want := range map[string]string{
+		"alertname=KafkaGroupStopped severity=critical team=payments":      "team-payments,kafka-pager",
+		"alertname=KafkaLSOStalled severity=critical team=payments":        "team-payments,kafka-pager",
+		"alertname=KafkaGroupLSOLagSeconds severity=warning team=payments": "team-payments,kafka-tickets",
+		"alertname=KafkaGroupStopped severity=critical team=search":        "kafka-pager",
+		"alertname=KafkaGroupLagHigh severity=critical team=payments":      "nobody", // it is not ours
+	} {
+		if got := amtool(t, folder, routesTest+labels); got != want {
+			t.Errorf("%s goes to %s, want %s", labels, got, want)
+		}
+	}
+}
+
 // amtool ignores mute intervals when it routes, so this shows only that the recipe loads and still pages.
 func TestRouteForTheWeekend(t *testing.T) {
 	folder := withRoutes(t,

@@ -100,8 +100,8 @@ func TestExceptionsToTheRoutes(t *testing.T) {
 	const pager, staging = "production/kafka-pager/pagerdutyConfigs", "staging/kafka-pager/slackConfigs"
 	for labels, want := range map[string][]string{
 		"alertname=KafkaGroupStopped severity=critical cluster=production group=shipping":     {pager},
-		"alertname=KafkaGroupStopped severity=critical cluster=production group=billing":      {pager, "team/team-payments/slackConfigs"},
-		"alertname=KafkaGroupFallingBehind severity=warning cluster=production group=billing": {"production/kafka-tickets/slackConfigs"},
+		"alertname=KafkaGroupStopped severity=critical cluster=production team=payments":      {pager, "team/team-payments/slackConfigs"},
+		"alertname=KafkaGroupFallingBehind severity=warning cluster=production team=payments": {"production/kafka-tickets/slackConfigs"},
 		"alertname=KafkaGroupStopped severity=critical cluster=staging group=shipping":        {staging},
 		"alertname=KafkaTransactionNearTimeout severity=critical cluster=staging":             {staging},
 	} {
@@ -116,7 +116,7 @@ func TestExceptionsToTheRoutes(t *testing.T) {
 // The sidecar's declaration of the alerting guide reaches its configuration.
 func TestSidecarDeclaresItsGroups(t *testing.T) {
 	values := guideFile(t, "sidecars/alerts.md", "my-application/values.yaml")
-	if rendered := manifests(mustRender(t, consumer, "1.37.3", values)); !strings.Contains(rendered, "billing 10s") {
+	if rendered := manifests(mustRender(t, consumer, "1.37.3", values)); !strings.Contains(rendered, "commit_interval: 10s") {
 		t.Errorf("no declaration in:\n%s", rendered)
 	}
 }

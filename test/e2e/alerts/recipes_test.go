@@ -54,9 +54,8 @@ func TestRecipesForTopics(t *testing.T) {
 	}
 }
 
-// The test alerts take the shipped routes, and the recipe gives a team only its own alerts.
-// The alert that the guide mutes for users of the chart does not arrive.
-func TestTestAlertsAndTeamLabel(t *testing.T) {
+// The test alerts take the shipped routes. The alert that the guide mutes for users of the chart does not arrive.
+func TestTestAlertsAndAMutedAlert(t *testing.T) {
 	tools(t)
 	folder, webhook := t.TempDir(), newWebhook(t)
 	exporter := start(t, program.Path(t), "demo", "--web.listen-address=127.0.0.1:0").Await(`metrics  http://(\S+)/metrics\n`)[1]
@@ -64,11 +63,9 @@ func TestTestAlertsAndTeamLabel(t *testing.T) {
 	write(t, filepath.Join(folder, "rules.yml"), replaced(t, read(t, "deploy/prometheus/test.rules.yml"), "for: 30s", "for: 1s")+`
       - {alert: KafkaGroupFallingBehind, expr: vector(1), labels: {topic: a, group: billing-eu}}
       - {alert: KafkaGroupStopped, expr: vector(1), labels: {topic: a, group: billing-eu}}
-      - {alert: KafkaGroupStopped, expr: vector(1), labels: {topic: b, group: rebilling}}
-      - {alert: KafkaLSOStalled, expr: vector(1), labels: {topic: c, application: billing}}
 `)
 	_, mute, _ := strings.Cut(recipe(t, "kube-prometheus-stack.yaml"), "additionalAlertRelabelConfigs:")
-	configuration := recipe(t, "prometheus.yml") + strings.ReplaceAll(mute, "\n  ", "\n") + fmt.Sprintf(`
+	configuration := "alerting:\n  alert_relabel_configs:" + strings.ReplaceAll(mute, "\n  ", "\n") + fmt.Sprintf(`
   alertmanagers: [{static_configs: [{targets: [%q]}]}]
 global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [rules.yml]
@@ -76,14 +73,12 @@ scrape_configs: [{job_name: lso-exporter, honor_labels: true, static_configs: [{
 `, startAlertmanager(t, folder, routing), exporter)
 	promserver.Server{Dir: folder, Config: configuration}.Start(t)
 
-	for _, want := range []struct{ name, topic, receiver, team string }{
-		{"LSOExporterTestPage", "", "/pager", ""},
-		{"LSOExporterTestTicket", "", "/tickets", ""},
-		{"KafkaGroupStopped", "a", "/tickets", "payments"},
-		{"KafkaGroupStopped", "b", "/tickets", ""},
-		{"KafkaLSOStalled", "c", "/tickets", "payments"},
+	for _, want := range []struct{ name, topic, receiver string }{
+		{"LSOExporterTestPage", "", "/pager"},
+		{"LSOExporterTestTicket", "", "/tickets"},
+		{"KafkaGroupStopped", "a", "/tickets"},
 	} {
-		if got := webhook.await(t, want.name, "firing", want.topic); got.receiver != want.receiver || got.Labels["team"] != want.team {
+		if got := webhook.await(t, want.name, "firing", want.topic); got.receiver != want.receiver {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}

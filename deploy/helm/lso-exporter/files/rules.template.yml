@@ -63,7 +63,7 @@ groups:
       - record: lso_exporter:firing
         expr: |
           # The alerts that fire, with the id that exporters give them.
-          group by(__cluster__,id,group,application,namespace,mass_stop,never_seen) (
+          group by(__cluster__,id,group,application,team,namespace,mass_stop,never_seen) (
             label_join(
               group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic!=""}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
@@ -176,6 +176,11 @@ groups:
             ) unless on(__cluster__,id) lso_exporter:firing,
             "namespace", "$1", "job", "(.+)/.+-lso-exporter|.*"
           )))
+          # Any exporter that knows the team gives it. Exporters use another name for it, because many targets have a label team.
+          * on(__cluster__,id) group_left(team) topk by(__cluster__,id) (1,
+            group by(__cluster__,id,team) (label_replace(kafka_alert_seconds{application_team!=""}, "team", "$1", "application_team", "(.*)"))
+            or on(__cluster__,id) group by(__cluster__,id) (kafka_alert_seconds{application_team=""})
+          )
       - record: lso_exporter:report_with_groups
         expr: |
           # The best report on each partition that blocks groups. A producer's sidecar watches no group, so
@@ -191,7 +196,7 @@ groups:
           # The best report of each alert, with the alert's labels. The value is when it was last reported.
           # A firing alert keeps its labels, or it would page again.
           time() * topk by(__cluster__,id) (1, lso_exporter:firing or on(__cluster__,id) lso_exporter:first_labels)
-          + on(__cluster__,id) group_right(application,namespace,mass_stop,never_seen) 0 * topk by(__cluster__,id) (1,
+          + on(__cluster__,id) group_right(application,team,namespace,mass_stop,never_seen) 0 * topk by(__cluster__,id) (1,
             (lso_exporter:report_with_groups and on(__cluster__,id) lso_exporter:reported{last_stable_offset!=""})
             or on(__cluster__,id) lso_exporter:reported{partial=""}
             or on(__cluster__,id) lso_exporter:reported{partial="true"}
@@ -216,12 +221,14 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaLSOStalled
         expr: |
-          topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaLSOStalled"}))
+          topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaLSOStalled"}))
           # A stall does not begin while another exporter pages for its transaction or its application's group.
           unless on(__cluster__,topic,partition) ((
             lso_exporter:alert{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
             or ALERTS{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
             or lso_exporter:alert{alertname="KafkaLSOStalled"} and on(__cluster__,application) ALERTS{alertname="KafkaGroupStopped",application!=""}
+              unless on(__cluster__,id) kafka_alert_seconds{alertname="KafkaLSOStalled"} + 60 < on(__cluster__,application) group_left()
+                min by(__cluster__,application) (kafka_alert_seconds{alertname="KafkaGroupStopped"} and on(__cluster__,id) lso_exporter:firing)
           ) unless on(__cluster__,topic,partition) ALERTS{alertname="KafkaLSOStalled"})
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
@@ -244,7 +251,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionNearTimeout
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail,deadline) (lso_exporter:alert{alertname="KafkaTransactionNearTimeout"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail,deadline) (lso_exporter:alert{alertname="KafkaTransactionNearTimeout"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           blocked_groups: ""
@@ -269,7 +276,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionHanging
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionHanging"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionHanging"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           blocked_groups: ""
@@ -292,7 +299,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaGroupStopped
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,mass_stop,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupStopped"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -341,7 +348,7 @@ groups:
           runbook_url: __runbooks__broker-too-slow.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionOwnerless
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOwnerless"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOwnerless"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           blocked_groups: ""
@@ -364,7 +371,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionOverdue
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOverdue"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionOverdue"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           blocked_groups: ""
@@ -387,7 +394,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaGroupBlockedByTransaction
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,namespace,summary,next_step,transactional_id,verdict,detail) (lso_exporter:alert{alertname="KafkaGroupBlockedByTransaction"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,summary,next_step,transactional_id,verdict,detail) (lso_exporter:alert{alertname="KafkaGroupBlockedByTransaction"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
         labels:
           detail: ""
@@ -406,7 +413,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionUndelivered
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUndelivered"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUndelivered"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -421,7 +428,7 @@ groups:
           runbook_url: __runbooks__undelivered-records.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaProducersNotCommitting
-        expr: topk by(__cluster__,application) (1, max by(__cluster__,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersNotCommitting"}))
+        expr: topk by(__cluster__,application) (1, max by(__cluster__,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersNotCommitting"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -436,7 +443,7 @@ groups:
           runbook_url: __runbooks__producers-not-committing.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsLost
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsLost"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsLost"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -451,7 +458,7 @@ groups:
           runbook_url: __runbooks__commits-lost.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupSkippedRecords
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupSkippedRecords"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupSkippedRecords"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -466,7 +473,7 @@ groups:
           runbook_url: __runbooks__skipped-records.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupRetentionImminent
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionImminent"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionImminent"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -504,7 +511,7 @@ groups:
     interval: 1m
     rules:
       - alert: KafkaTransactionCompleting
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionCompleting"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,team,namespace,summary,next_step,transactional_id,verdict,last_stable_offset,blocked_groups,detail) (lso_exporter:alert{alertname="KafkaTransactionCompleting"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           blocked_groups: ""
@@ -526,7 +533,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionExposed
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionExposed"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionExposed"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -541,7 +548,7 @@ groups:
           runbook_url: __runbooks__exposed-records.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionUnchecked
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUnchecked"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUnchecked"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -586,7 +593,7 @@ groups:
           runbook_url: __runbooks__proof-files.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
-        expr: topk by(__cluster__,application) (1, max by(__cluster__,application,namespace,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
+        expr: topk by(__cluster__,application) (1, max by(__cluster__,application,team,namespace,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
         labels:
           detail: ""
@@ -601,7 +608,7 @@ groups:
           runbook_url: __runbooks__transaction-timed-out.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionsAborting
-        expr: topk by(__cluster__,application) (1, max by(__cluster__,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
+        expr: topk by(__cluster__,application) (1, max by(__cluster__,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
         labels:
           detail: ""
@@ -616,7 +623,7 @@ groups:
           runbook_url: __runbooks__transactions-aborting.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaProducersFencing
-        expr: topk by(__cluster__,application) (1, max by(__cluster__,application,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersFencing"}))
+        expr: topk by(__cluster__,application) (1, max by(__cluster__,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersFencing"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -646,7 +653,7 @@ groups:
           runbook_url: __runbooks__coordinator-completing.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupMayBeStopped
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,never_seen,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupMayBeStopped"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,never_seen,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupMayBeStopped"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
         labels:
           detail: ""
@@ -661,7 +668,7 @@ groups:
           runbook_url: __runbooks__group-may-be-stopped.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetCommitPending
-        expr: topk by(__cluster__,group,topic,partition) (1, max by(__cluster__,group,topic,partition,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetCommitPending"}))
+        expr: topk by(__cluster__,group,topic,partition) (1, max by(__cluster__,group,topic,partition,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetCommitPending"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
         labels:
           detail: ""
@@ -676,7 +683,7 @@ groups:
           runbook_url: __runbooks__pending-offset-commits.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupCommitsAhead
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsAhead"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupCommitsAhead"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -691,7 +698,7 @@ groups:
           runbook_url: __runbooks__commits-ahead.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupPartitionsUnread
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupPartitionsUnread"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupPartitionsUnread"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -706,7 +713,7 @@ groups:
           runbook_url: __runbooks__partitions-unread.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetsRemoved
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsRemoved"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsRemoved"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -721,7 +728,7 @@ groups:
           runbook_url: __runbooks__offsets-removed.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupOffsetsMoved
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsMoved"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupOffsetsMoved"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -736,7 +743,7 @@ groups:
           runbook_url: __runbooks__offsets-moved.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupRetentionNear
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionNear"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupRetentionNear"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -751,7 +758,7 @@ groups:
           runbook_url: __runbooks__retention-deadline.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupFallingBehind
-        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupFallingBehind"}))
+        expr: topk by(__cluster__,group,topic) (1, max by(__cluster__,group,topic,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupFallingBehind"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
         labels:
           detail: ""
@@ -767,7 +774,7 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionDeliveryUnconfirmed
         expr: |
-          topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,namespace,next_step,episode) (
+          topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,team,namespace,next_step,episode) (
             last_over_time(lso_exporter:alert{alertname="KafkaTransactionUndelivered", episode!=""}[12h])
             unless on(__cluster__,id,episode) last_over_time(kafka_alert_settled_info[1d])
             unless on(__cluster__,id) lso_exporter:alert{alertname="KafkaTransactionUndelivered"}
@@ -790,7 +797,7 @@ groups:
     interval: 2m
     rules:
       - alert: KafkaGroupLSOLagOffsets
-        expr: topk by(__cluster__,group,topic,objective) (1, max by(__cluster__,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagOffsets"}))
+        expr: topk by(__cluster__,group,topic,objective) (1, max by(__cluster__,group,topic,application,team,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagOffsets"}))
         keep_firing_for: __duration/alerts.keep_firing/40/0/0__
         labels:
           detail: ""
@@ -805,7 +812,7 @@ groups:
           runbook_url: __runbooks__group-lag.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaGroupLSOLagSeconds
-        expr: topk by(__cluster__,group,topic,objective) (1, max by(__cluster__,group,topic,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
+        expr: topk by(__cluster__,group,topic,objective) (1, max by(__cluster__,group,topic,application,team,namespace,objective,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaGroupLSOLagSeconds"}))
         keep_firing_for: __duration/alerts.keep_firing/40/0/0__
         labels:
           detail: ""
@@ -1027,11 +1034,11 @@ groups:
             or label_replace(last_over_time(kafka_alert_seconds{exported_broker!=""}[15m]), "target_label", "broker", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_objective!=""}[15m]), "target_label", "objective", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_application!=""}[15m]), "target_label", "application", "", "")
+            or label_replace(last_over_time(kafka_alert_seconds{exported_application_team!=""}[15m]), "target_label", "application_team", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_affects!=""}[15m]), "target_label", "affects", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_missed_deadline!=""}[15m]), "target_label", "missed_deadline", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_never_seen!=""}[15m]), "target_label", "never_seen", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_due!=""}[15m]), "target_label", "due", "", "")
-            or label_replace(last_over_time(kafka_alert_seconds{exported_configured!=""}[15m]), "target_label", "configured", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_partial!=""}[15m]), "target_label", "partial", "", "")
             or label_replace(last_over_time(kafka_alert_seconds{exported_writes!=""}[15m]), "target_label", "writes", "", "")
             or label_replace(last_over_time(kafka_alert_due_after_seconds{exported_witnessed!=""}[15m]), "target_label", "witnessed", "", "")
