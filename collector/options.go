@@ -140,6 +140,8 @@ type Options struct {
 	// hold the other topics that these groups consume. Only shard 0 audits, counts
 	// transactional IDs, and reads the transaction log and the log directories.
 	Shard shard.Shard
+	// ShardKey returns the name by which a group is assigned to a shard. Default: its own.
+	ShardKey func(group string) string
 
 	// ACLProbeID is the prefix of unused IDs that need the same ACL as those in
 	// TransactionalIDs. Default: a prefix that no ID has.
@@ -223,6 +225,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Groups == nil {
 		o.Groups = all
+	}
+	if o.ShardKey == nil {
+		o.ShardKey = func(group string) string { return group }
 	}
 	if o.Application == nil {
 		o.Application = func(string) string { return "other" }

@@ -67,7 +67,7 @@ func newReaders(o *Options, clusterID string, from handover) *readers {
 		clusterID: clusterID,
 		watchlist: watchlist,
 		offsets:   offsets.NewReader(offsets.Options{LogEnd: o.enabled(Offsets), OnReadGap: o.Observer.ReadGap}),
-		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, Names: o.GroupNames, Scope: members, Probe: o.ACLProbeGroup, Watched: watchlist.Has}),
+		groups:    groups.NewReader(groups.Options{Filter: o.Groups, Shard: o.Shard, ShardKey: o.ShardKey, Names: o.GroupNames, Scope: members, Probe: o.ACLProbeGroup, Watched: watchlist.Has}),
 		blockers:  txn.NewReader(txn.Options{LookUpAfter: o.LookUpAfter, ExternalAuthorization: o.ExternalAuthorization}),
 		ids:       ids,
 		counter:   &txn.Counter{Interval: o.CensusPeriod, Application: o.Application, Scope: ids, ProbePrefix: o.ACLProbeID},

@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/sorted"
@@ -36,6 +37,23 @@ func (v *View) ApplicationOfGroup(group string) string {
 		return g.Application
 	}
 	return ""
+}
+
+// StoppedAlertsAfter returns how long a group, which may be nil, may be stopped before it pages. setting is
+// that time for a group whose application has none.
+func (v *View) StoppedAlertsAfter(g *GroupView, setting time.Duration) time.Duration {
+	if g == nil {
+		return setting
+	}
+	return cmp.Or(v.PageAfter(g.Application), setting)
+}
+
+// PageAfter returns that field of an application, or 0 if the application is not declared.
+func (v *View) PageAfter(application string) time.Duration {
+	if a := v.Application(application); a != nil {
+		return a.PageAfter
+	}
+	return 0
 }
 
 // Likeness returns how sure it is that a group and a producer are one application. A declaration outranks

@@ -1,6 +1,9 @@
 package lag
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // GroupView is one group of a view.
 type GroupView struct {
@@ -248,7 +251,8 @@ type GroupPartitionView struct {
 	// ReadableExpires means that Readable will not last: new records are arriving, and a
 	// backlog of this size is not counted again.
 	ReadableExpires bool
-	// LostNoRecords means that the Lost offsets are known to have held no record.
+	// LostNoRecords means that the Lost offsets are known to have held no record, or that a group with which
+	// this group takes turns has read them.
 	LostNoRecords bool
 	// LostRecord means that there is evidence of a record among them. Without either, they may be markers.
 	LostRecord bool
@@ -261,6 +265,11 @@ type GroupPartitionView struct {
 
 // IdleFor returns how long the partition has waited while its member did not work off a backlog.
 func (r *GroupPartitionView) IdleFor() time.Duration { return r.WaitingFor - r.BusyFor }
+
+// RelievedOn reports whether it is another group's turn on a topic.
+func (g *GroupView) RelievedOn(topic string) bool {
+	return slices.ContainsFunc(g.Topics, func(t GroupTopicView) bool { return t.Topic == topic && t.Readership == ReadershipRelieved })
+}
 
 // AllTopics yields the group's Topics, ShareTopics and UncommittedTopics.
 func (g *GroupView) AllTopics(yield func(*GroupTopicView) bool) {

@@ -27,6 +27,8 @@ const (
 	// ReadershipAbandoned: records have waited without a member for Policy.GroupSeen, or the group is
 	// ephemeral by configuration.
 	ReadershipAbandoned
+	// ReadershipRelieved: the group has no members, and it is the turn of another group of its application.
+	ReadershipRelieved
 )
 
 // Left is the value of GroupTopicView.Left.

@@ -39,7 +39,7 @@ var groupStateSources = []source{
 
 	ofGroupPartition(Metric{
 		Name: "kafka_group_partition_lost_empty_offsets", Type: Gauge, Unit: "offsets",
-		Meaning: "The value of kafka_group_partition_lost_offsets, if the exporter saw that these offsets held only transaction markers and aborted records.",
+		Meaning: "The value of kafka_group_partition_lost_offsets, if the exporter saw that these offsets held only transaction markers and aborted records, or if a group with which this group takes turns has read them.",
 		Sparse:  "in that case",
 	}, func(p *lag.GroupPartitionView, add emit) {
 		if p.LostNoRecords {

@@ -25,7 +25,7 @@ func (w *writer) producerOf(stop *condition.Condition) string {
 	}
 	for _, stall := range w.relatedTo(w.view.Group(stop.Group)) {
 		cause := stall.Cause
-		if cause.Verdict.NeedsRepair() || cause.Application == identity.Unnamed {
+		if cause.Verdict.NeedsRepair() || cause.Application == identity.Unnamed || w.view.DeclaredApart(stop.Group, cause.Application) {
 			continue
 		}
 		if linked := stall.likeness == identity.Equal || stall.holdsOffsets; linked && stall.spans(stop) {

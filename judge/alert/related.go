@@ -11,7 +11,7 @@ import (
 )
 
 // A relatedStall is the stall of a transaction that may belong to a group's application. Kafka links the
-// two only through a pending offset commit. Otherwise their names must be alike.
+// two only through a pending offset commit. Otherwise they must be declared together, or their names must be alike.
 type relatedStall struct {
 	*condition.Condition
 	likeness identity.Likeness
@@ -67,7 +67,7 @@ func (w *writer) relatedTo(g *lag.GroupView) []relatedStall {
 	}
 	related, found := w.relations.found[g.Name]
 	if !found {
-		related = w.relations.find(g)
+		related = w.relations.find(w.view, g)
 		w.relations.found[g.Name] = related
 	}
 	return related
@@ -132,8 +132,8 @@ func (r *relations) addOnOffsets(stall *condition.Condition, b *lag.Blocker) {
 	r.add(stall)
 }
 
-func (r *relations) find(g *lag.GroupView) (related []relatedStall) {
-	positions := r.byName.Related(g.Name)
+func (r *relations) find(view *lag.View, g *lag.GroupView) (related []relatedStall) {
+	positions := r.byName.Related(g.Name, g.Application)
 	onOffsets, stalled := r.onOffsetsOf[g.Name]
 	pending := stalled && len(g.Pending) > 0
 	if pending {
@@ -142,7 +142,7 @@ func (r *relations) find(g *lag.GroupView) (related []relatedStall) {
 	slices.Sort(positions)
 	for _, i := range slices.Compact(positions) {
 		stall := r.stalls[i]
-		related = append(related, relatedStall{stall, stall.Cause.Likeness(g.Name), pending && i == onOffsets})
+		related = append(related, relatedStall{stall, stall.Cause.Likeness(view, g.Name), pending && i == onOffsets})
 	}
 	return related
 }
@@ -203,7 +203,7 @@ func (w *writer) endangeredByRestart(g *lag.GroupView) *condition.Condition {
 		return nil
 	}
 	for _, stall := range w.relations.behind {
-		if stall.Cause.Likeness(g.Name) != identity.Unrelated {
+		if stall.Cause.Likeness(w.view, g.Name) != identity.Unrelated {
 			return stall
 		}
 	}

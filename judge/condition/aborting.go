@@ -31,7 +31,7 @@ type aborts struct {
 
 func (m aborts) find(s *evaluation) {
 	if s.followsLogGap() {
-		maps.DeleteFunc(m.failures, func(_ string, f *failing) bool { return !f.wasDue(s.threshold(s.kind)) })
+		maps.DeleteFunc(m.failures, func(application string, f *failing) bool { return !f.wasDue(s.failingAlertsAfter(application)) })
 	}
 	m.forgetCommits(s.Ended)
 	for _, e := range s.log().Ended {

@@ -220,8 +220,8 @@ type Cause struct {
 func (c Cause) Producer() string { return identity.Of(c.Application, c.TransactionalID) }
 
 // Likeness compares the producer's names with a group's.
-func (c Cause) Likeness(group string) identity.Likeness {
-	return identity.Compare(group, c.Application, c.TransactionalID)
+func (c Cause) Likeness(view *lag.View, group string) identity.Likeness {
+	return view.Likeness(group, c.Application, c.TransactionalID)
 }
 
 // Name returns the transactional ID for a sentence. It is empty if there is no cause.

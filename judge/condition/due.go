@@ -51,18 +51,11 @@ func (c *Condition) tooEarly() { c.delay(delay.TimeLeft, delay.Open) }
 // Counted returns the part of the condition's duration that counts toward its alert.
 func (c *Condition) Counted() time.Duration { return c.For - c.Paused }
 
-// threshold returns the time for which a kind must hold at least.
-func (s *evaluation) threshold(k *Kind) time.Duration { return s.policy.Thresholds[k.Setting] }
-
 // addCommonDelays adds the delays that every kind has to those of a finder.
 func (s *evaluation) addCommonDelays(c *Condition) {
-	threshold := delay.Delay{Reason: delay.Threshold, Until: s.threshold(c.Kind)}
-	switch _, lowered := s.policy.Lowered[c.Kind.Setting]; {
-	case lowered && c.Kind.Relaxed:
-		threshold.Reason = delay.Lowered
+	threshold := s.thresholdOf(c)
+	if threshold.Reason == delay.Lowered {
 		c.Handover.Unlearned = ""
-	case threshold.Until != DefaultThresholds[c.Kind.Setting]:
-		threshold.Reason = delay.Configured
 	}
 	c.Delays = slices.Concat(delay.List{threshold}, c.Delays) // first, so that it is the reason for an equal delay
 	c.delayWhile(c.Excused && c.Due(), delay.NotLate)

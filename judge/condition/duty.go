@@ -82,7 +82,7 @@ func (s *evaluation) unlearned(g *lag.GroupView, key handover.Key) handover.Key 
 	return key
 }
 
-// dueAfterUsual returns the DueAfter of a stop that follows from a usual wait.
-func (s *evaluation) dueAfterUsual(usual time.Duration) time.Duration {
-	return cadence.LateAfter(s.policy.StillAfter, usual) - s.policy.StillAfter + s.policy.StoppedAlertsAfter
+// dueAfterUsual returns the DueAfter of a group's stop that follows from a usual wait.
+func (s *evaluation) dueAfterUsual(g *lag.GroupView, usual time.Duration) time.Duration {
+	return cadence.LateAfter(s.policy.StillAfter, usual) - s.policy.StillAfter + s.stoppedAlertsAfter(g)
 }

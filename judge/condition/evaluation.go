@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/judge/history"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
@@ -58,7 +59,7 @@ func (s *evaluation) add(c Condition) *Condition {
 		}
 		e.seen, c.For = s.Ended, s.Ended.Sub(e.since)
 	}
-	if limit, set := s.policy.Lowered[c.Kind.Setting]; set && c.Kind.Relaxed && c.For > limit {
+	if s.policy.exceedsOwn(c.For, c.Kind.Setting) && s.thresholdOf(&c).Reason == delay.Lowered {
 		c.Excused = false
 	}
 	return s.put(c)

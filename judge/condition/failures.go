@@ -88,7 +88,7 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 			f.found = f.read
 		}
 		c := Condition{Application: name, For: f.read.Sub(f.since), Cause: Cause{TransactionalID: f.id}, Failed: maps.Clone(f.failed)}
-		c.delay(delay.Threshold, f.found.Sub(f.since)+s.threshold(s.kind))
+		c.delay(delay.Threshold, f.found.Sub(f.since)+s.failingAlertsAfter(name))
 		s.add(c)
 	}
 }

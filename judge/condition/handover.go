@@ -79,7 +79,7 @@ func ticketLimit(pageDueAfter time.Duration) time.Duration {
 
 // ticketDueAfter returns the DueAfter of the ticket on a group without members.
 func (s *evaluation) ticketDueAfter(g *lag.GroupView) time.Duration {
-	return max(s.stopDueAfter(g, lag.KnownInt(usualPause(g))), cadence.DoubtFactor*s.policy.StoppedAlertsAfter-s.policy.StillAfter)
+	return max(s.stopDueAfter(g, lag.KnownInt(usualPause(g))), cadence.DoubtFactor*s.stoppedAlertsAfter(g)-s.policy.StillAfter)
 }
 
 // usualPause returns a group's longest usual wait in its present state.
@@ -95,7 +95,7 @@ func (s *evaluation) stopDueAfter(g *lag.GroupView, usual lag.OptionalInt[time.D
 	if g.Rhythm.Declared {
 		usual = g.CommitInterval
 	}
-	return s.dueAfterUsual(usual.OrZero())
+	return s.dueAfterUsual(g, usual.OrZero())
 }
 
 // limitTopic sets the limits of a topic that nobody may be reading now. The next exporter has not seen it being read.
@@ -191,7 +191,7 @@ func (s *evaluation) limitApplication(name string, usual, timeout time.Duration,
 			s.set.Handover.Limits[prefix.Of(name)] = handover.Limit{DueAfter: max(learned, unlearned), Application: name}
 		}
 	}
-	extend(handover.Stalled, s.policy.Thresholds["alerts.stalled"], cadence.Allowance(usual, timeout))
+	extend(handover.Stalled, cmp.Or(s.PageAfter(name), s.policy.Thresholds["alerts.stalled"]), cadence.Allowance(usual, timeout))
 	extend(handover.Blocked, s.policy.Thresholds["alerts.group_blocked"], cadence.Allowance(usual, timeout))
 	if timeout > 0 {
 		extend(handover.Deadline, deadlineDueAfter(timeout, 0), deadlineDueAfter(timeout, usual))

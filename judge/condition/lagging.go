@@ -30,7 +30,7 @@ func lagKind(name, alert, summary, meaning string, exceeds func(Unread, Objectiv
 		NextStep: "Compare the group's consume rate with the topic's produce rate.",
 		Meaning:  meaning,
 		Runbook:  "group-lag",
-		finder:   ofEachSubject(func(s *evaluation, h *history.Subject) {
+		finder: ofEachSubject(func(s *evaluation, h *history.Subject) {
 			objective := s.objectiveOf(h.Group)
 			findLagging(s, h, objective, exceeds)
 			if rest := objective.Rest; rest.Name != "" { // only one of the two has this kind's limit

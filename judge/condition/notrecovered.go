@@ -37,7 +37,7 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 		stoppedNow := stops.sinceLast == 0 && stops.lasted >= s.lateAfter(h)
 		// Until the alert is due, a member that runs again may just have recovered from one pause.
 		// Afterwards it must run for longer than any run of a crash loop.
-		due := stops.lasted >= s.lateAfter(h)+s.policy.StoppedAlertsAfter
+		due := stops.lasted >= s.lateAfter(h)+s.stoppedAlertsAfter(h.GroupView)
 		mayStopAgain := due && stops.sinceLast < history.LongestRun
 		if stoppedNow || mayStopAgain {
 			affected = append(affected, rows...)

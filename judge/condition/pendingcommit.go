@@ -62,6 +62,9 @@ func addPendingCommits(s *evaluation, g *lag.GroupView) {
 	stall := s.set.Find(Stalled, OfPartition(outage.OffsetsTopic, partition))
 	abnormal := stall != nil && stall.Holds()
 	for _, commit := range g.Pending {
+		if g.RelievedOn(commit.Topic) {
+			continue // the commit blocks only this group, and its transaction has its own alerts
+		}
 		c := Condition{Group: g.Name, Topic: commit.Topic, Partition: strconv.Itoa(int(commit.Partition)), For: commit.For}
 		c.delay(delay.UsualTransaction, max(limit.declared, limit.learned))
 		if limit == (pendingLimit{}) {

@@ -31,7 +31,7 @@ func (s *evaluation) noteStops() {
 		if commitIsLate := stop.Holds() || stop.ExcusedUntil > 0; stop.Kind.Alert != Stopped.Alert || !commitIsLate {
 			continue
 		}
-		for _, a := range s.failing.Related(stop.Group) {
+		for _, a := range s.failing.Related(stop.Group, s.ApplicationOfGroup(stop.Group)) {
 			if s.stopsWith(stop, a) {
 				a.stopped = s.Ended
 			}
@@ -41,7 +41,7 @@ func (s *evaluation) noteStops() {
 
 // stopsWith reports whether the end of a stop would be the recovery of a related producer.
 func (s *evaluation) stopsWith(stop *Condition, a *series) bool {
-	if identity.Compare(stop.Group, a.application, "") != identity.Equal {
+	if s.Likeness(stop.Group, a.application, "") != identity.Equal {
 		return stop.Due() && stop.Producer == a.application // the group's page has named the producer
 	}
 	// A group can stop briefly with each failure. The end of such a stop is no recovery.

@@ -18,8 +18,8 @@ func (s *evaluation) doubtRecreation(r history.Recreation) {
 		return
 	}
 	c := Condition{Group: r.Group, Topic: r.Topic, For: wait - s.policy.StillAfter}
-	if r.WaitedBefore < late+s.policy.StoppedAlertsAfter {
-		c.delay(delay.Doubt, cadence.TicketAfter(late, s.policy.StoppedAlertsAfter)-s.policy.StillAfter)
+	if threshold := s.stoppedAlertsAfter(s.Group(r.Group)); r.WaitedBefore < late+threshold {
+		c.delay(delay.Doubt, cadence.TicketAfter(late, threshold)-s.policy.StillAfter)
 	}
 	c.Excused = !c.Due()
 	c.hint(recreatedHint)

@@ -205,7 +205,7 @@ func (s *evaluation) missedRun(h *history.Subject, row *lag.GroupPartitionView, 
 	case t.Left:
 		waited, usual = row.UnassignedFor, t.UsualPause
 	case t.Attendance == lag.Attended:
-		grace += s.policy.StoppedAlertsAfter // a running consumer may have read the records
+		grace += s.stoppedBeforeLoss(h.GroupView) // a running consumer may have read the records
 	}
 	overdue := waited - usual
 	if beyond, seen := h.BeyondLastPause().Get(); seen {
@@ -252,9 +252,9 @@ func (s *evaluation) trouble(h *history.Subject, row *lag.GroupPartitionView) (l
 // trouble has used about a third of the available time. A deadline that has already passed,
 // as in a replay, does not shorten the wait.
 func (s *evaluation) cannotWait(h *history.Subject, stuck bool, lasted, left time.Duration) bool {
-	patience := s.lateAfter(h) + s.policy.StoppedAlertsAfter
+	patience := s.lateAfter(h) + s.stoppedBeforeLoss(h.GroupView)
 	if stuck && !Dormant(h.GroupView) {
-		patience = s.pagesAfter(h)
+		patience = s.lateForPage(h) + s.stoppedBeforeLoss(h.GroupView)
 	}
 	timeRunsOut := left > 0 && left <= min(patience-lasted, safetyFactor*lasted)+cadence.TimeToAct
 	return lasted >= patience || timeRunsOut

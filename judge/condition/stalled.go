@@ -76,7 +76,7 @@ func (m *stallTracker) judge(s *evaluation, t *lag.TopicView, p *lag.PartitionVi
 	concern := st.concern(s, p, held)
 	briefAndOrdinary := concern == Ordinary && age < Brief
 	if harmless := configured || briefAndOrdinary; harmless && !held {
-		return // otherwise the stall is exported, for rules with a lower threshold than the exporter's
+		return
 	}
 	c := Condition{
 		Subject: subject, For: age, Episode: offset(st.lso), TopicID: t.ID, Cause: causeOf(st.blocker, st.application),
@@ -165,12 +165,13 @@ func (st *stall) concern(s *evaluation, p *lag.PartitionView, held bool) Concern
 	age, verdict := st.age(), st.verdict()
 	// No earlier transaction can have been seen if this transaction is older than the process.
 	first := age >= s.set.Observed
+	own := s.pageAfterOfStall(causeOf(st.blocker, st.application))
 	switch {
 	case outlivesTimeout(verdict), s.policy.exceedsOwn(age, "alerts.stalled", "alerts.group_blocked"):
 		return Trouble
 	case !held:
 		return Ordinary
-	case age >= earliestAlert, deadlineIsNear(p):
+	case age >= earliestAlert, own > 0 && age >= own, deadlineIsNear(p):
 		return Trouble
 	case st.earlier.cover(age):
 		return Ordinary

@@ -83,7 +83,7 @@ func (s *evaluation) excuseUnmeasured(h *history.Subject, stop *Condition) {
 // commitIsLate reports whether a partition has been idle for longer than the group may take.
 func (s *evaluation) commitIsLate(h *history.Subject, row *lag.GroupPartitionView) bool {
 	age, dated := row.LSOLagFor.Get()
-	if recent := dated && age < s.lateAfter(h)+s.policy.StoppedAlertsAfter; recent && h.GapOf(row).Contents == history.PerhapsMarkers {
+	if recent := dated && age < s.lateAfter(h)+s.stoppedAlertsAfter(h.GroupView); recent && h.GapOf(row).Contents == history.PerhapsMarkers {
 		return false // the wait may have been for markers, and the next record would not page yet
 	}
 	return row.IdleFor() >= s.lateAfter(h) && ignoresRecord(h.GroupView, row)

@@ -22,7 +22,7 @@ func (s *evaluation) listenerLateAfter(h *history.Subject) time.Duration {
 
 // listenerTicketAfter returns the wait after which a topic that has lost its member gets its ticket.
 func (s *evaluation) listenerTicketAfter(h *history.Subject) time.Duration {
-	return cadence.ListenerTicketAfter(s.lateAfter(h), h.TopicView.UsualPause, s.policy.StoppedAlertsAfter)
+	return cadence.ListenerTicketAfter(s.lateAfter(h), h.TopicView.UsualPause, s.stoppedAlertsAfter(h.GroupView))
 }
 
 // unassignedWaits returns the partitions of a left topic on which a record has waited for longer than usual.

@@ -17,11 +17,15 @@ func (s *evaluation) lateAfter(h *history.Subject) time.Duration {
 
 // pagesAfter returns the wait after which a subject pages, unless the rules know it better.
 func (s *evaluation) pagesAfter(h *history.Subject) time.Duration {
-	late := s.lateAfter(h)
+	return s.lateForPage(h) + s.stoppedAlertsAfter(h.GroupView)
+}
+
+// lateForPage is lateAfter with the time that a group gets while its usual wait is unknown.
+func (s *evaluation) lateForPage(h *history.Subject) time.Duration {
 	if h.TopicView.Expectation.Provisional {
-		late = cadence.LateAfter(late, cadence.ProvisionalWait)
+		return cadence.LateAfter(s.lateAfter(h), cadence.ProvisionalWait)
 	}
-	return late + s.policy.StoppedAlertsAfter
+	return s.lateAfter(h)
 }
 
 // ofWait returns the condition of partitions that have waited for too long.
@@ -53,5 +57,5 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 
 // ticketAfter returns the wait after which a subject gets a ticket.
 func (s *evaluation) ticketAfter(h *history.Subject) time.Duration {
-	return cadence.TicketAfter(s.lateAfter(h), s.policy.StoppedAlertsAfter)
+	return cadence.TicketAfter(s.lateAfter(h), s.stoppedAlertsAfter(h.GroupView))
 }

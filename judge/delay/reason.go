@@ -44,6 +44,9 @@ var (
 	// Lowered ends at the operator's threshold, whatever was learned.
 	Lowered = declare("lowered", Setting, "It has not lasted for the lowered threshold.")
 
+	// PageAfter ends at the page_after of the application's entry.
+	PageAfter = declare("page_after", Setting, "It has not lasted for the page_after of its application.")
+
 	// OnlyTransactions ends when that setting is removed.
 	OnlyTransactions = declare("only_transactions", Setting, "alerts.only_transactions turns off the alerts on consumers.")
 

@@ -116,7 +116,7 @@ func (s *Subject) suspendReadings() {
 		s.suspended = nil
 	}
 	switch left := s.TopicView.Left; {
-	case left && s.Readings != nil && s.GroupView.Rhythm.Declared:
+	case left && s.Readings != nil && s.GroupView.Declared:
 		s.suspended = s.Readings
 	case !left && s.suspended != nil:
 		s.Readings = s.suspended

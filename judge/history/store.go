@@ -48,6 +48,10 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 	for i := range view.Groups {
 		g := &view.Groups[i]
 		for t := range g.AllTopics {
+			if t.Readership == lag.ReadershipRelieved {
+				s.relieve(Key{g.Name, t.Topic})
+				continue
+			}
 			subject := s.subject(g, t, logs[t.Topic])
 			subject.now = now
 			skips := subject.recordSkips(view)
@@ -72,6 +76,13 @@ func (s *Store) Observe(view *lag.View, stillAfter time.Duration) {
 	s.recordRecreations(view)
 	s.denied = slices.ContainsFunc(view.Missed, denial.MayHideGroups)
 	maps.DeleteFunc(s.all, func(_ Key, subject *Subject) bool { return (now - subject.now).Duration() > subjectRetention })
+}
+
+// relieve forgets a group on a topic while it is another group's turn there. Without a subject, it has no conditions.
+// What happens to its offsets meanwhile is no skip, move or removal: a switch back often begins with a reset.
+func (s *Store) relieve(key Key) {
+	delete(s.all, key)
+	delete(s.awaited, key)
 }
 
 // subject returns the history of a group on a topic. A re-created topic keeps only the counters.

@@ -50,9 +50,12 @@ func (d decision) ofGroup() (result Result, hasPartitions bool) {
 		return Unknown, true
 	}
 	for t := range d.group.AllTopics {
-		if t.Left {
+		switch {
+		case t.Readership == lag.ReadershipRelieved: // another group is measured here
+			hasPartitions = true
+		case t.Left:
 			result = max(result, ofLeftTopic(t))
-		} else {
+		default:
 			result, hasPartitions = max(result, d.ofTopic(t)), true
 		}
 	}

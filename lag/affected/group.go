@@ -44,18 +44,19 @@ func (t *Tracker) stopGroup(s *lag.Sample, name string, m *groupstate.Status) {
 }
 
 // neededOutputs returns the needs of the producer of a group's own application. Kafka does not link
-// the two, so a producer counts if it has the group's name. One with a similar name, or one that commits offsets
-// to the group's coordinator, counts only if both stopped together. A group that had stopped before the
+// the two, so a producer counts if it is declared with the group or has its name. One with a similar name, or one that
+// commits offsets to the group's coordinator, counts only if both stopped together. A group that had stopped before the
 // fault takes only the needs that are certain.
 func (t *Tracker) neededOutputs(name string, m *groupstate.Status, coordinator outage.Key) (needs []outage.Need) {
-	related := t.writerIndex.byName.Related(name)
+	declared := t.settings.Policy.ApplicationOfGroup(name)
+	related := t.writerIndex.byName.Related(name, declared)
 	if t.lags.Transactional(name) {
 		related = append(related, t.writerIndex.byCoordinator[coordinator]...)
 	}
 	slices.Sort(related)
 	for _, application := range slices.Compact(related) {
 		stoppedTogether := m.CommittedAfter.Sub(t.outages.Clock(outage.Application(application)).Began()) <= stopsWithin
-		if !stoppedTogether && identity.Compare(name, application, "") != identity.Equal {
+		if own := application == declared || identity.Compare(name, application, "") == identity.Equal; !own && !stoppedTogether {
 			continue
 		}
 		for _, n := range t.writers[application].needs {

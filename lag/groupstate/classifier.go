@@ -18,6 +18,8 @@ type classifier struct {
 	group   *lag.Group
 	result  *lag.GroupView
 	tracked *groupTracker
+	rota    rota          // nil unless the group takes turns
+	elapsed time.Duration // the observed time since the group was last read
 
 	guesser guess.Guesser
 	overall lag.Expectation // the most patient expectation
@@ -31,13 +33,13 @@ type classifier struct {
 // runningAtLeast keeps a group running for long enough that a scrape sees a single commit.
 const runningAtLeast = 2 * time.Minute
 
-// classify records the group's committed offsets and fills in its states.
-func (t *Tracker) classify(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.GroupView) {
+// follow records the group's committed offsets and its assignment.
+func (t *Tracker) follow(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.GroupView) *classifier {
 	m, policy := t.trackGroup(view, g), &t.settings.Policy
 	c := &classifier{tracker: t, view: view, sample: s, group: g, result: v, tracked: m}
 	t.matchLifespan(g.Name, m)
-	elapsed := lag.ObservedTime(m.seen.Read, s.Ended, view.Period)
-	c.recordCommits(elapsed)
+	c.elapsed = lag.ObservedTime(m.seen.Read, s.Ended, view.Period)
+	c.recordCommits()
 	v.Ephemeral, v.SeemsEmpty, v.QuietFor = m.lifespan != lasting, m.seen.SeemsEmpty, m.seen.Quiet
 	v.CommitsLastRecord, v.ReadUncommitted = m.shift > 0, t.readsUncommitted(g)
 	v.IsolationAssumed = g.ShareIsolationDenied && !t.settings.ReadUncommitted(g.Name)
@@ -52,8 +54,17 @@ func (t *Tracker) classify(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.G
 	c.expectedFor = policy.GroupSeen + late - t.settings.StillAfter
 	c.idle, c.selfAssigned = v.Empty() && m.seen.Quiet >= late, c.guesser.SelfAssigned()
 	c.followAssignment()
+	c.noteRuns()
+	m.application, m.hasInterval = v.Application, v.Rhythm.Declared
+	return c
+}
+
+// classify fills in the group's states. The rota is nil unless the group takes turns.
+func (c *classifier) classify(r rota) {
+	m, v := c.tracked, c.result
+	c.relieve(r)
 	v.Duty = c.duty()
-	v.Running = s.Ended.Sub(m.seen.Active) < max(late, runningAtLeast)
+	v.Running = c.sample.Ended.Sub(m.seen.Active) < max(c.overall.LateAfter, runningAtLeast)
 	v.Abandoned = c.idle && !v.Duty.Awaited() && !c.declaredJob()
 
 	c.setOwners(v)
@@ -66,7 +77,7 @@ func (t *Tracker) classify(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.G
 		c.excuseTurns(v)
 		c.noteStopsWithMember(v)
 	}
-	c.guesser.Conclude(elapsed, c.hasLongWait)
+	c.guesser.Conclude(c.elapsed, c.hasLongWait)
 	m.duty = v.Duty
 	m.stopped = slices.ContainsFunc(v.Topics, func(t lag.GroupTopicView) bool { return t.State == lag.StateStopped })
 }
@@ -109,6 +120,7 @@ func (c *classifier) recordsOf(topic string) readable.Topic {
 func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView, m *commitTracker, records *readable.Topic) {
 	s := c.inputs(topic, p, m, c.result.ReadUncommitted || topic.ReadUncommitted)
 	m.records.ApplyFetches(&s.Range, records, p.Number)
+	s.GapWasEmpty = s.GapWasEmpty || s.Committed < s.LogStart && c.rota.hasRead(topic.Topic, p.Number, s.LogStart)
 	s.ahead = row.Ahead.OrZero() > 0
 	s.RecordImplied = m.records.ImpliesRecord(&s.Range, p)
 	m.records.Describe(row, &s.Range, records)
@@ -126,7 +138,7 @@ func (c *classifier) classifyRow(topic *lag.GroupTopicView, row *lag.GroupPartit
 	row.WaitingFor, row.UnchangedFor = m.waited, m.watched
 	row.PausedFor, row.UnassignedFor = m.excused, m.unassigned
 	c.hasLongWait = c.hasLongWait || m.waited >= c.tracker.settings.StillAfter
-	if c.result.Rhythm.Declared {
+	if c.result.Declared {
 		c.applyDeclaration(row, &s)
 	}
 	s.stalled = !row.HasUnread && p.Held(c.tracker.settings.Policy.HeldAfter)

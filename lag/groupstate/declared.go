@@ -1,6 +1,8 @@
 package groupstate
 
 import (
+	"time"
+
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/activity"
 	"github.com/lso-exporter/lso-exporter/lag/cadence"
@@ -56,9 +58,14 @@ func (c *classifier) duty() lag.Duty {
 	return c.declaredDuty()
 }
 
-// declared reports whether the group has a declared interval, and the operator has not also made it ephemeral.
+// stoppedAlertsAfter returns how long the group may be stopped before it pages.
+func (c *classifier) stoppedAlertsAfter() time.Duration {
+	return c.view.StoppedAlertsAfter(c.result, c.tracker.settings.Policy.GroupStopped.OrZero())
+}
+
+// declared reports whether the group is declared, and the operator has not also made it ephemeral.
 func (c *classifier) declared() bool {
-	return c.result.Rhythm.Declared && c.tracked.lifespan != ephemeral
+	return c.result.Declared && c.tracked.lifespan != ephemeral
 }
 
 // declaredDuty returns the duty of a declared group without members, however long it has been away.
@@ -72,14 +79,15 @@ func (c *classifier) declaredDuty() lag.Duty {
 // declaredJob reports whether the group runs rarely by configuration, and has not run yet. The age of
 // its next record then counts as its wait at once, without the time that backdate needs.
 func (c *classifier) declaredJob() bool {
-	return c.declared() && c.tracked.seen.Active.IsZero() && c.overall.Usual > activity.RareJob
+	return c.declared() && c.result.Rhythm.Declared && c.tracked.seen.Active.IsZero() && c.overall.Usual > activity.RareJob
 }
 
-// applyDeclaration judges a row of a group with a declared interval. Until the tracker has seen the
+// applyDeclaration judges a row of a declared group. Until the tracker has seen the
 // group run, the age of its next record shows when the group last ran.
 func (c *classifier) applyDeclaration(row *lag.GroupPartitionView, s *stateInputs) {
 	age, dated := row.LSOLagFor.Get()
-	s.works = s.works || dated && age < c.overall.LateAfter // no commit was seen yet, but no commit is due
+	noCommitIsDue := c.result.Rhythm.Declared && dated && age < c.overall.LateAfter
+	s.works = s.works || noCommitIsDue
 	if seenRunning := !c.tracked.seen.Active.IsZero(); seenRunning || !c.declared() {
 		return
 	}

@@ -10,7 +10,8 @@ func (c *classifier) setOwners(g *lag.GroupView) {
 	assignment, known := c.assignment()
 	for i := range g.Topics {
 		t, tracked := &g.Topics[i], c.tracked.commitsOn(g.Topics[i].Topic)
-		t.Readership, t.Left = tracked.readership, tracked.readership.Left()
+		t.Readership, t.RelievedBy = tracked.shownReadership(), tracked.relievedBy
+		t.Left = t.Readership.Left()
 		tracked.guesses.Describe(t)
 		t.Attendance = c.guesser.Attendance(t)
 		assigned := assignedOn(assignment, t.Topic)

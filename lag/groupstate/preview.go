@@ -53,7 +53,7 @@ func (r *Reader) on(topic *lag.Topic) *topicCommitsTracker {
 // Reads returns how the group reads the reader's topic.
 func (r *Reader) Reads(s *lag.Sample, topic *lag.Topic) (readership lag.Readership, readUncommitted bool) {
 	before := r.on(topic)
-	return before.readership, r.configuredUncommitted || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
+	return before.shownReadership(), r.configuredUncommitted || s.Ended.Sub(before.uncommitted) < readUncommittedRetention
 }
 
 // live reports whether a group has members or was recently active.

@@ -60,7 +60,7 @@ func (c *classifier) followWithoutMember(topic *topicCommitsTracker) {
 	before := topic.readership
 	topic.readership = c.readershipWithoutMember(topic)
 	switch {
-	case topic.readership != lag.ReadershipDropped, !c.result.Rhythm.Declared:
+	case topic.readership != lag.ReadershipDropped, !c.result.Declared:
 	case c.result.Empty():
 		c.followAbsence(topic)
 	case !before.Left():

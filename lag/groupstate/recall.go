@@ -52,7 +52,7 @@ func (c *classifier) followAbsence(topic *topicCommitsTracker) {
 		waited = max(waited, p.waited+p.suspended)
 		besideOthers = max(besideOthers, p.unassigned-p.suspended)
 	}
-	threshold := c.tracker.settings.Policy.GroupStopped.OrZero()
+	threshold := c.stoppedAlertsAfter()
 	pagesAfter := c.overall.LateAfter + threshold
 	ticketCameFirst := waited < pagesAfter && besideOthers >= cadence.ListenerTicketAfter(c.overall.LateAfter, topic.guesses.UsualPause(), threshold)
 	lostJustBefore := wasAssigned && m.seen.Emptied.Sub(topic.assignedUntil) < activity.StartingUp

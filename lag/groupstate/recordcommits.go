@@ -2,7 +2,6 @@ package groupstate
 
 import (
 	"slices"
-	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/activity"
@@ -10,12 +9,11 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
-// recordCommits applies the sweep's committed offsets to the group's state. elapsed is the observed time
-// since they were last read.
-func (c *classifier) recordCommits(elapsed time.Duration) {
+// recordCommits applies the sweep's committed offsets to the group's state.
+func (c *classifier) recordCommits() {
 	m := c.tracked
 	m.setPositionShift(c.tracker.positionShift(c.group.Name))
-	sweep := activity.Sweep{At: c.sample.Ended, Observed: elapsed, Members: c.group.LeastMembers(), Uncommitted: len(m.uncommitted) > 0}
+	sweep := activity.Sweep{At: c.sample.Ended, Observed: c.elapsed, Members: c.group.LeastMembers(), Uncommitted: len(m.uncommitted) > 0}
 	learned := make([]*guess.Topic, len(m.topics))
 	for i, topic := range m.topics {
 		commits := &c.group.Commits[i]
@@ -59,6 +57,9 @@ func (c *classifier) recordTopic(commits *lag.TopicCommits, topic *topicCommitsT
 		}
 		m.observe(committed+shift, c.tracker.ended, period)
 		seen.LongestWait = max(seen.LongestWait, m.waited)
+	}
+	if seen.Moved {
+		topic.ran = at
 	}
 	seen.Left = topic.readership.Left()
 	return seen

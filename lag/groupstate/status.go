@@ -51,7 +51,7 @@ type Input struct {
 // Inputs yields the partitions with a committed offset, except in the topics that the group has left.
 func (s *Status) Inputs(yield func(Input) bool) {
 	for _, topic := range s.topics {
-		for i := 0; i < len(topic.partitions) && !topic.readership.Left(); i++ {
+		for i := 0; i < len(topic.partitions) && !topic.shownReadership().Left(); i++ {
 			m := &topic.partitions[i]
 			in := Input{Topic: topic.topic, Partition: m.partition, HasBacklog: m.unread && m.end-m.committed > 1, TopicMoved: topic.moved}
 			if m.beforeCommit != nil {

@@ -3,7 +3,7 @@
 // state.go makes a group stopped once that wait is longer than its expectation.
 //
 // A declared group has its expectation and its duty from the configuration (declared.go). All others have them
-// from package guess.
+// from package guess. Of groups that take turns, only one is expected on each topic (relief.go).
 package groupstate
 
 import (
@@ -46,11 +46,23 @@ func (t *Tracker) Reconfigure() {
 func (t *Tracker) Observe(view *lag.View, s *lag.Sample) {
 	t.ended = new(s.Ended)
 	t.guesses.Begin(s, t.complete)
+	var takingTurns []*classifier // their states depend on each other's commits
 	for i := range s.Groups {
-		view.Groups[i].Application = t.settings.Policy.ApplicationOfGroup(s.Groups[i].Name)
-		if s.Groups[i].CommitsRead {
-			t.classify(view, s, &s.Groups[i], &view.Groups[i])
+		g, v := &s.Groups[i], &view.Groups[i]
+		v.Application = t.settings.Policy.ApplicationOfGroup(g.Name)
+		if !g.CommitsRead {
+			continue
 		}
+		c := t.follow(view, s, g, v)
+		if a := view.Application(v.Application); a != nil && a.TakeTurns {
+			takingTurns = append(takingTurns, c)
+		} else {
+			c.classify(nil)
+		}
+	}
+	rotas := t.rotas(takingTurns)
+	for _, c := range takingTurns {
+		c.classify(rotas[c.result.Application])
 	}
 	t.markLeftovers(view)
 	if view.CompleteBesideHidden() {

@@ -70,7 +70,7 @@ func (g *Guesser) outlivedTest() bool { return max(g.rhythm.Total, g.tracked.see
 
 // proven reports whether the group's own history, or the configuration, shows that it should be running.
 func (g *Guesser) proven() bool {
-	if g.tracked.firstSeen == runningAtStart || g.result.Familiarity == lag.Declared {
+	if g.tracked.firstSeen == runningAtStart || g.result.Declared || g.result.Familiarity == lag.Declared {
 		return true
 	}
 	scheduled := g.outlivedTest() && g.rhythm.Habits[cadence.WithoutMembers].Recurs

@@ -252,7 +252,7 @@ func (g *Guesser) similarNewcomer(by time.Time) *newcomer {
 // declarationAllows reports whether a new group may replace this group. Groups with separate declarations
 // are separate services, however similar their names are.
 func (g *Guesser) declarationAllows(n *newcomer) bool {
-	return !g.result.Rhythm.Declared || g.settings.Policy.DeclaredTogether(g.result.Name, n.name)
+	return !g.result.Declared || g.settings.Policy.DeclaredTogether(g.result.Name, n.name)
 }
 
 // commitsOnTopicsOf reports whether the group has committed offsets on every topic that another group read.

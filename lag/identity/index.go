@@ -33,8 +33,9 @@ func (x *Index[T]) Add(name string, value T) {
 	x.values[name] = append(x.values[name], value)
 }
 
-// Related returns the values of the names that Compare finds Similar or Equal to a group's, in no order.
-func (x *Index[T]) Related(group string) (related []T) {
+// Related returns the values of the names that Compare finds Similar or Equal to a group's, and those of the
+// group's declared application, which may be empty. They have no order, and can repeat.
+func (x *Index[T]) Related(group, application string) (related []T) {
 	if x.values == nil {
 		return nil
 	}
@@ -43,6 +44,7 @@ func (x *Index[T]) Related(group string) (related []T) {
 			related = append(related, x.values[name]...)
 		}
 	}
+	add([]string{application})
 	for stem, whole := range stems(group) {
 		add(x.whole[stem])
 		if whole {

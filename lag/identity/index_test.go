@@ -26,7 +26,7 @@ func TestAnIndexAgreesWithCompare(t *testing.T) {
 				want = append(want, i)
 			}
 		}
-		if got := slices.Sorted(slices.Values(index.Related(group))); !slices.Equal(got, want) {
+		if got := slices.Sorted(slices.Values(index.Related(group, ""))); !slices.Equal(got, want) {
 			t.Fatalf("group %q: got the names %v, want %v", group, got, want)
 		}
 	}

@@ -79,6 +79,9 @@ func (p *Planner) stalledTopics(s *lag.Sample) map[string]bool {
 
 // fetchFor returns the fetch that a group needs on one partition, if any.
 func (p *Planner) fetchFor(u *unread) (c fetchCandidate, wanted bool) {
+	if u.readership == lag.ReadershipRelieved {
+		return c, false
+	}
 	early := !p.hasReasonToFetch(u)
 	if early && (u.wait.Waited+u.wait.Paused == 0 || !p.reachesLimits(u)) {
 		return c, false

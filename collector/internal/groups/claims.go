@@ -25,7 +25,7 @@ func (r *Reader) Claims() Claims {
 func (r *Reader) Inherit(claims Claims) {
 	o := r.options
 	for name, k := range claims {
-		if o.Scope != nil && (o.Filter == nil || o.Filter(name)) && o.Shard.Owns(name) {
+		if o.Scope != nil && (o.Filter == nil || o.Filter(name)) && o.owns(name) {
 			r.known[name] = k
 		}
 	}

@@ -33,7 +33,7 @@ func (s *session) list(ctx context.Context, options Options) {
 			s.rejected.Add(g.Group)
 			continue
 		}
-		if !options.Shard.Owns(g.Group) {
+		if !options.owns(g.Group) {
 			s.foreign = true
 			continue
 		}

@@ -30,7 +30,7 @@ type Reader struct {
 
 // NewReader returns a reader.
 func NewReader(options Options) *Reader {
-	options.Names = slices.DeleteFunc(slices.Clone(options.Names), func(name string) bool { return !options.Shard.Owns(name) })
+	options.Names = slices.DeleteFunc(slices.Clone(options.Names), func(name string) bool { return !options.owns(name) })
 	return &Reader{options: options, known: make(map[string]knownGroup), slots: make(slots), isolations: make(map[string]isolation)}
 }
 

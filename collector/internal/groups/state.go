@@ -22,6 +22,8 @@ type Options struct {
 	Names []string
 	// Shard selects among the groups that Filter accepts.
 	Shard shard.Shard
+	// ShardKey returns the name by which a group is assigned to a shard. Only a partial Shard needs it.
+	ShardKey func(group string) string
 	// Scope, unless nil, limits the reader to the partitions of some members.
 	Scope *Scope
 	// Probe is a group name for the ACL probe.
@@ -138,4 +140,9 @@ func split(names []string, limit int, weight func(string) int) [][]string {
 		parts = append(parts, names[begin:])
 	}
 	return parts
+}
+
+// owns reports whether a group belongs to the shard.
+func (o *Options) owns(group string) bool {
+	return !o.Shard.Partial() || o.Shard.Owns(o.ShardKey(group))
 }
