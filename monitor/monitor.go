@@ -42,6 +42,7 @@ type Monitor struct {
 	overflow  overflowLog
 	unapplied unapplied
 	hidden    hiddenTopics
+	suggested suggestions
 
 	sweeps     sync.WaitGroup
 	stopSweeps context.CancelFunc
@@ -111,6 +112,7 @@ func (m *Monitor) subscribe() {
 	p.subscribers = append(p.subscribers, report, func(judged judge.Result) {
 		view := judged.View
 		m.recent.Observe(view)
+		m.suggested.observe(view)
 		m.sweepLog.observe(view)
 		logIncidents(m.logger, m.incidents.Observe(judged, threshold))
 		m.unapplied.observe(view, m.warn)
@@ -202,5 +204,6 @@ func (m *Monitor) Status(printConfig func(io.Writer) error) web.Status {
 		Incidents: m.incidents.List, DroppedIncidents: m.incidents.Dropped,
 		Recent: m.recent.Of, Activity: m.pipeline.Activity, UnappliedPatterns: m.unapplied.list,
 		TelemetryPath: m.config.Web.TelemetryPath, Configuration: printConfig, Proofs: m.proofs, Setup: m.setupCheck(),
+		Suggest: m.suggested.under(m.config),
 	}
 }

@@ -101,9 +101,19 @@ func getReport(ctx context.Context, client *http.Client, base *url.URL, cluster,
 	case r.status == http.StatusUnauthorized:
 		return fmt.Errorf("the exporter at %s requires authentication; pass --exporter.http-config", base)
 	case r.status != http.StatusOK:
-		return fmt.Errorf("the exporter at %s has no report: status %d, %.200q", base, r.status, r.refusal)
+		return &refusedError{base, r}
 	}
 	return nil
+}
+
+// refusedError is a response with another status than 200.
+type refusedError struct {
+	base *url.URL
+	reply
+}
+
+func (e *refusedError) Error() string {
+	return fmt.Sprintf("the exporter at %s has no report: status %d, %.200q", e.base, e.status, e.refusal)
 }
 
 // MonitoredCluster returns wanted if a running exporter monitors a cluster of that name. Otherwise it

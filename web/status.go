@@ -15,6 +15,7 @@ import (
 
 	"github.com/lso-exporter/lso-exporter/diagnose"
 	"github.com/lso-exporter/lso-exporter/diagnose/setup"
+	"github.com/lso-exporter/lso-exporter/diagnose/suggest"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/web/api"
 	"github.com/lso-exporter/lso-exporter/web/incident"
@@ -49,6 +50,8 @@ type Status struct {
 	Recent func(group, topic string) []recent.Point
 	// Setup asks Kafka which incidents page. Nil disables its route and its page.
 	Setup func(context.Context) *setup.Report
+	// Suggest returns the entries that the configuration lacks. Nil disables its route.
+	Suggest func(*lag.View) suggest.Suggestion
 	// Activity counts sweeps and errors.
 	Activity *Activity
 	// TelemetryPath is the route of the metrics.
@@ -80,6 +83,9 @@ func NewStatus(s Status) http.Handler {
 	mux.HandleFunc("GET /api/report", s.serveReport)
 	if s.Setup != nil {
 		mux.HandleFunc("GET /api/setup", s.serveSetup)
+	}
+	if s.Suggest != nil {
+		mux.HandleFunc("GET /api/suggestion", s.serveSuggestion)
 	}
 	mux.Handle("GET /api/v1/proofs", api.Proofs(s.Proofs))
 	for _, pattern := range []string{"GET /api/v1/{list}", "GET /api/"} {

@@ -14,7 +14,7 @@ import (
 // configCommand adds the commands that check and print the configuration. They read the
 // same sources as serve.
 func configCommand(root *kingpin.Application, p *cli.Process) {
-	parent := root.Command("config", "Check or print the configuration.")
+	parent := root.Command("config", "Check or print the configuration, or suggest entries for it.")
 
 	check := parent.Command("check", "Validate the configuration without connecting. Exits with 2 if it is invalid.")
 	checkFlags := config.AddFlags(check)
@@ -48,6 +48,8 @@ func configCommand(root *kingpin.Application, p *cli.Process) {
 		}
 		return cli.Failed(loaded.Print(p.Stdout))
 	})
+
+	suggestCommand(parent, p)
 }
 
 // printWarnings reports the settings that have no effect.
