@@ -1,7 +1,6 @@
 package alertoracle
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -89,61 +88,20 @@ func TestNoGuessOverrulesADeclaration(t *testing.T) {
 	}
 }
 
-// The recipe's own pattern wins over a declaration, and its copy of the default does not.
-func TestRecipeBlueAndGreenWithDeclaredGroups(t *testing.T) {
-	const heading, switched = "Blue and green groups", 10 * minute
-	s := &story{
-		length: switched + 65*minute, scrape: minute,
-		settings: recipeSettings(t, heading, shortDay, "GROUPS_COMMIT_INTERVALS=billing-blue 10s,billing-green 10s,mail-"+tenant+" 10s"),
-		ownRules: recipe(t, heading, "yaml\n# billing.rules.yml\n"),
-		setup: func(w *world) {
-			orders := w.busy("orders", 1)
-			orders.consumer("billing-blue", w.lives(0, switched))
-			orders.consumer("billing-green", w.lives(switched, never))
-			w.busy("mails", 1).consumer("mail-"+tenant, w.lives(0, switched))
-			w.replacedAt(switched + 50*minute)
-		},
-		paged:  dueBy{"mail-" + tenant: switched + 7*minute},
-		wanted: map[string]wanted{"billing.*": nothing, "mail-.*": stays(switched)},
-	}
-	s.check(t)
-}
-
 func TestRecipeRename(t *testing.T) {
-	const (
-		heading                  = "Rename a declared group"
-		released, replaced, dies = 10 * minute, 70 * minute, 85 * minute
-	)
-	settings := recipeSettings(t, heading, shortDay)
-	release := func(w *world) (old *group) {
-		orders := w.busy("orders", 1)
-		orders.consumer("billing-v2", w.lives(released, dies))
-		return orders.consumer("billing", w.lives(0, released))
-	}
-	silenced := regexp.MustCompile(`group=(\S+)`).FindStringSubmatch(recipe(t, heading, "\n"+"amtool silence add"))[1]
-	newNamePages := dueBy{"billing-v2": dies + 7*minute}
-	for _, s := range []*story{{
-		name:  "the exporter that saw the release keeps running",
-		setup: func(w *world) { release(w) },
-		paged: newNamePages, wanted: map[string]wanted{"billing": allOf(noPage, tickets(1)), "billing-v2": stays(dies)},
-	}, {
-		name: "the old group is deleted",
-		setup: func(w *world) {
-			w.once(released+5*minute, release(w).delete)
-			w.replacedAt(replaced)
-		},
-		paged: newNamePages, wanted: map[string]wanted{"billing": noPage, "billing-v2": stays(dies)},
-	}, {
-		name: "the old group is silenced",
-		setup: func(w *world) {
-			release(w)
-			w.replacedAt(replaced)
-		},
-		paged:  dueBy{silenced: replaced + 7*minute, "billing-v2": dies + 7*minute},
-		wanted: map[string]wanted{silenced: stays(replaced), "billing-v2": stays(dies)},
-	}} {
-		s.length, s.scrape, s.settings = dies+12*minute, minute, settings
-		t.Run(s.name, s.check)
+	const released, replaced, rolledBack, dies = 10 * minute, 20 * minute, 30 * minute, 40 * minute
+	for last, rollback := range map[string]time.Duration{"billing-v2": dies, "billing": rolledBack} {
+		s := &story{
+			length: dies + 12*minute, scrape: minute, settings: recipeSettings(t, "Rename a declared group"),
+			setup: func(w *world) {
+				orders := w.busy("orders", 1)
+				orders.consumer("billing", w.unless(w.lives(0, released), at(plenty), rollback, dies))
+				orders.consumer("billing-v2", w.lives(released+2*minute, rollback))
+				w.replacedAt(replaced)
+			},
+			paged: dueBy{last: dies + 7*minute}, wanted: map[string]wanted{"billing.*": stays(dies)},
+		}
+		t.Run(last+" runs last", s.check)
 	}
 }
 

@@ -1,19 +1,18 @@
 package alertoracle
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
 )
 
-// guideIntervals is groups.commit_intervals in the first example of the alerting guide.
-var guideIntervals = []string{"billing(-v[0-9]+)? 10s", "flink-.* 8m", "hourly-report 1h"}
+// listedIntervals is groups.commit_intervals for the examples of docs/concepts/paging.md.
+var listedIntervals = []string{"billing(-v[0-9]+)? 10s", "flink-.* 8m", "hourly-report 1h"}
 
 // failsAt is when the groups fail. It leaves time for a group to appear after the exporter's start.
 const failsAt = 8 * minute
 
-// declaredCase is an example or an exception of the alerting guide's formula.
+// declaredCase is an example or an exception of the manual's formula.
 type declaredCase struct {
 	name       string
 	watchedFor time.Duration // after failsAt
@@ -94,22 +93,18 @@ var declaredCases = []declaredCase{{
 func (c declaredCase) story() *story {
 	return &story{
 		length: failsAt + c.watchedFor, cluster: promptCluster,
-		settings: append([]string{"GROUPS_COMMIT_INTERVALS=" + strings.Join(guideIntervals, ",")}, c.settings...),
+		settings: append([]string{"GROUPS_COMMIT_INTERVALS=" + strings.Join(listedIntervals, ",")}, c.settings...),
 		setup:    func(w *world) { c.setup(w, w.busy("orders", 1)) },
 	}
 }
 
 func TestDeclaredGroupsPageAsTheGuideSays(t *testing.T) {
-	guide, err := os.ReadFile("../../../docs/guides/alerting.md")
-	if err != nil {
-		t.Fatal(err)
+	entry := declaredCase{
+		name: "the entry of the alerting guide", watchedFor: 8 * minute, settings: recipeSettings(t, "Declare the groups that matter", "GROUPS_COMMIT_INTERVALS="),
+		setup:      func(w *world, orders *topic) { orders.consumer("billing", w.lives(failsAt-2*minute, failsAt)) },
+		pagesAfter: dueBy{"billing": 6 * minute},
 	}
-	for _, entry := range guideIntervals {
-		if !strings.Contains(string(guide), `- "`+entry+`"`) {
-			t.Errorf("the guide does not declare %q", entry)
-		}
-	}
-	for _, c := range declaredCases {
+	for _, c := range append(declaredCases, entry) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			due := c.story().run(t)

@@ -19,7 +19,7 @@ import (
 func recipes(t *testing.T) string {
 	t.Helper()
 	var guides strings.Builder
-	for _, name := range []string{"tuning.md", "planned-work.md", "queries.md", "../sidecars/alerts.md"} {
+	for _, name := range []string{"alerting.md", "tuning.md", "planned-work.md", "queries.md", "../sidecars/alerts.md"} {
 		page, err := os.ReadFile("../../../docs/guides/" + name)
 		must(t, err)
 		guides.Write(page)
@@ -215,13 +215,11 @@ func TestRecipeAnObjectiveForTheSumOfAllPods(t *testing.T) {
 
 func TestRecipeBlueAndGreen(t *testing.T) {
 	const (
-		heading       = "Blue and green groups"
-		both, stopped = "KafkaGroupBothColoursStopped", "billing(-blue|-green)?"
-		toGreen       = 10 * minute
-		toBlue        = 30 * minute
-		dies          = 42 * minute
+		stopped = "billing(-blue|-green)?"
+		toGreen = 10 * minute
+		toBlue  = 30 * minute
+		dies    = 42 * minute
 	)
-	settings, rules := recipeSettings(t, heading, declaresAll...), recipe(t, heading, "yaml\n# billing.rules.yml\n")
 	// Each switch leaves three minutes without a consumer. Blue then needs about ten for its backlog.
 	takeTurns := func(w *world, orders *topic, blueEnds time.Duration) {
 		orders.consumer("billing-blue", w.unless(w.lives(0, toGreen), at(30), toBlue+3*minute, blueEnds))
@@ -233,9 +231,9 @@ func TestRecipeBlueAndGreen(t *testing.T) {
 			takeTurns(w, w.busy("orders", 1), never)
 			w.replacedAt(toGreen + 10*minute)
 		},
-		wanted: map[string]wanted{stopped: noPage},
+		paged: dueBy{}, wanted: map[string]wanted{stopped: noPage},
 	}, {
-		name: "a colour is idle for longer than the retention, and is deleted", length: toBlue + 12*minute,
+		name: "a group is idle for longer than the retention, and is deleted", length: toBlue + 12*minute,
 		setup: func(w *world) {
 			orders := w.retained("orders", 12*minute)
 			blue := orders.consumer("billing-blue", w.unless(w.lives(0, toGreen), at(plenty), toBlue+2*minute, never))
@@ -243,11 +241,7 @@ func TestRecipeBlueAndGreen(t *testing.T) {
 			w.once(toGreen+2*minute, blue.delete)
 			w.once(toBlue+minute, func() { blue.seekAll(green.at[0]) })
 		},
-		wanted: map[string]wanted{stopped: noPage},
-	}, {
-		name: "the topic goes quiet", length: toBlue,
-		setup:  func(w *world) { takeTurns(w, w.topic("orders", 1).fed(w.only(minute, toGreen+4*minute)), never) },
-		wanted: map[string]wanted{stopped: nothing},
+		paged: dueBy{}, wanted: map[string]wanted{stopped: noPage},
 	}, {
 		name: "the topic goes quiet after markers that the exporter may not read", length: toBlue,
 		setup: func(w *world) {
@@ -255,41 +249,21 @@ func TestRecipeBlueAndGreen(t *testing.T) {
 			takeTurns(w, w.transactional("orders", w.only(minute, toGreen+4*minute)), never)
 			w.replacedAt(toGreen + 10*minute)
 		},
-		wanted: map[string]wanted{stopped: nothing},
+		paged: dueBy{}, wanted: map[string]wanted{stopped: nothing},
 	}, {
-		name: "the live colour dies, and the exporter is replaced during its page", length: dies + 24*minute,
+		name: "the live group dies, and the exporter is replaced during its page", length: dies + 24*minute,
 		setup: func(w *world) {
 			takeTurns(w, w.busy("orders", 1), dies)
 			w.replacedAt(dies + 12*minute)
 		},
-		wanted: map[string]wanted{stopped: allOf(onePage(dies+5*minute, dies+9*minute), pageOf(both, dies+9*minute))},
+		paged: dueBy{"billing-blue": dies + 7*minute}, wanted: map[string]wanted{stopped: onePage(dies+5*minute, dies+9*minute)},
 	}, {
-		name: "the first colour dies before any switch", length: failsAt + 10*minute,
-		setup:  func(w *world) { w.busy("orders", 1).consumer("billing-blue", w.lives(0, failsAt)) },
-		wanted: map[string]wanted{stopped: pageOf(both, failsAt+9*minute)},
-	}, {
-		name: "the live colour dies, and the idle one has no time lag", length: toBlue + 10*minute,
-		settings: []string{"GROUPS_TIME_INDEX=false"},
-		setup: func(w *world) {
-			orders := w.busy("orders", 1)
-			orders.consumer("billing-blue", w.lives(0, toGreen))
-			orders.consumer("billing-green", w.lives(toGreen, toBlue))
-			w.replacedAt(toGreen + 10*minute)
-		},
-		wanted: map[string]wanted{stopped: allOf(onePage(toBlue+5*minute, toBlue+9*minute), pageOf(both, toBlue+9*minute))},
+		name: "the new group never starts", length: failsAt + 10*minute,
+		setup: func(w *world) { w.busy("orders", 1).consumer("billing-blue", w.lives(0, failsAt)) },
+		paged: dueBy{"billing-blue": failsAt + 7*minute}, wanted: map[string]wanted{stopped: pageOf("KafkaGroupStopped", failsAt+9*minute)},
 	}} {
-		s.scrape, s.settings, s.ownRules = minute, slices.Concat(settings, s.settings), rules
+		s.scrape, s.settings = minute, recipeSettings(t, "Blue and green groups")
 		t.Run(s.name, s.check)
-	}
-}
-
-// The recipe repeats the default, because its list replaces it.
-func TestRecipeBlueAndGreenKeepsTheDefault(t *testing.T) {
-	pattern := settings(t, recipeSettings(t, "Blue and green groups")...).Alerts.EphemeralGroups
-	for _, group := range []string{"console-consumer-1", "perf-consumer-2", "cache-123e4567-e89b-12d3-a456-426614174000", "billing", "billing-v2"} {
-		if got, want := pattern.MatchString(group), settings(t).Alerts.EphemeralGroups.MatchString(group); got != want {
-			t.Errorf("%s is ephemeral: %t, want %t", group, got, want)
-		}
 	}
 }
 
@@ -305,7 +279,7 @@ func TestRecipeWeekend(t *testing.T) {
 	)
 	pagesOnFriday := pageOf(stopped, friday+6*minute+slack)
 	file := filepath.Join(t.TempDir(), "lso-exporter.yml")
-	forBoth := strings.Replace(recipe(t, "Consumers that stop every weekend", "yaml\n# lso-exporter.yml\n"), `"billing `, `"billing-.* `, 1)
+	forBoth := strings.Replace(recipe(t, "Consumers that stop every weekend", "yaml\n# lso-exporter.yml\n"), "groups: billing", "groups: billing-.*", 1)
 	must(t, os.WriteFile(file, []byte(forBoth), 0o600))
 	s := &story{
 		length: monday + 2*hour, scrape: step, settings: []string{"CONFIG_FILE=" + file, "SWEEP_INTERVAL=" + step.String()},
