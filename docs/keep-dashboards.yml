@@ -12,6 +12,7 @@ metric_relabel_configs:
       |kafka_alert_pause_seconds\
       |kafka_alert_seconds\
       |kafka_alert_settled_info\
+      |kafka_application_info\
       |kafka_cluster_audit_info\
       |kafka_condition_seconds\
       |kafka_fault_deadline_timestamp_seconds\

@@ -77,8 +77,8 @@ func kafkaFault(width uint32) *table.PanelBuilder {
 // timeouts shows the applications whose transactions time out.
 func timeouts(width uint32) *table.PanelBuilder {
 	counted := "round(" + maxBy(byApplication, "increase("+of("kafka_transactions_completed_total", `result="timed_out"`)+"[$__range])") + ") > 0"
-	sinceLast := "min by (" + byApplication + ") (" + ofCluster(conditionSeconds, `condition="timed_out"`) + ")"
-	failingFor := maxBy(byApplication, ofCluster(alertSeconds, `alertname="KafkaProducersNotCommitting"`))
+	sinceLast := "min by (" + byApplication + ") (" + ofProducers(conditionSeconds, `condition="timed_out"`) + ")"
+	failingFor := maxBy(byApplication, ofProducers(alertSeconds, `alertname="KafkaProducersNotCommitting"`))
 	return columns("Transaction timeouts", "runbooks/transaction-timed-out.md",
 		"Applications whose transactions the coordinator has aborted by timeout. Any exporter finds repeated timeouts. The count covers the time range."+needsLog,
 		width, tableHeight, "timeouts", []column{

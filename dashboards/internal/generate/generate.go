@@ -232,6 +232,8 @@ func variables() []cog.Builder[dashboard.VariableModel] {
 		query("cluster", "Cluster", "The exporters' cluster setting. Exporters without one appear under All.", labelValues("cluster", named(sweepSuccess))),
 		query("topic", "Topic", "", valuesInAny("topic", "kafka_partition_high_watermark", "kafka_topic_high_watermark_offsets")),
 		query("partition", "Partition", "", labelValues("partition", of("kafka_partition_high_watermark", without("partition")))),
-		query("group", "Group", "", valuesInAny("group", groupInfo, topicState, partitionState)),
+		query("application", "Application", "Selects the groups and the producers of an application. Partitions and due alerts stay as they are.",
+			valuesInAny("application", applicationInfo, "kafka_transactional_ids")),
+		query("group", "Group", "", groupChoices()),
 	}
 }

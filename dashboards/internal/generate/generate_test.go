@@ -133,6 +133,9 @@ func TestQueriesUseCatalogueMetrics(t *testing.T) {
 			}
 			for _, matcher := range matched.FindAllStringSubmatch(m[2], -1) {
 				label, value := matcher[1], matcher[3]
+				if label == "application" && matcher[2] == "!~" && slices.Contains(groupLists, name) {
+					continue // see ofApplication
+				}
 				onlyForAll := name == partitionsRead && label == "topic"
 				if label != "cluster" && !onlyForAll && !slices.Contains(metric.Labels, label) {
 					t.Errorf("%s selects %s by %s, a label that it lacks", q.panel, name, label)
@@ -179,10 +182,14 @@ func (q query) mayIgnore(variable, selector string) bool {
 		return strings.Contains(strings.ReplaceAll(q.expr, "max_over_time(", ""), operator+" "+selector)
 	}
 	switch {
+	case strings.Contains(selector, unlessAll), strings.HasPrefix(selector, applicationInfo): // see ofApplication
+		return variable != "cluster"
 	case variable == "cluster":
 		return follows("unless on (job, instance)") // the test for an exporter without any cluster
 	case slices.Contains([]string{"Due alerts", "Transaction timeouts", "Kafka fault"}, q.panel):
 		return true
+	case variable == "application":
+		return strings.HasPrefix(selector, conditionSeconds) // the label names the cause, and not the subject
 	case variable == "topic":
 		return follows("unless on (" + byGroup + ")") // the test for a group without topics
 	case strings.Contains(selector, `condition=~"stalled`):
@@ -296,7 +303,7 @@ func TestVariablesDependOnEarlierOnes(t *testing.T) {
 		}
 		before = append(before, v.Name)
 	}
-	if len(before) != 5 {
+	if len(before) != 6 {
 		t.Errorf("the variables are %v", before)
 	}
 }

@@ -32,6 +32,9 @@ func heldRow() row {
 		tileWidth = fullWidth / 6
 		wideTable = 15
 	)
+	countGroups := func(query string) string {
+		return number(ofApplication(present, query), ofApplication(present, statesKnown()))
+	}
 	return row{title: "What needs attention", panels: []cog.Builder[dashboard.Panel]{
 		figure("Stalled partitions", "runbooks/lso-stalled.md",
 			"Partitions that a transaction holds for longer than is usual for its application. Blocking transactions lists them.",
@@ -45,10 +48,10 @@ func heldRow() row {
 			tileWidth, unitExact, steps(good, from(1, bad)), number(maxBy(byPartition, stalls(needsRepair)+" or "+pagedHangs()), stallsKnown())),
 		figure("Groups blocked", "runbooks/group-blocked.md",
 			"Groups that have read up to an open transaction and wait for it, counted once per topic. Stuck groups lists them.",
-			tileWidth, unitExact, steps(good, from(1, worrying)), number(groupsIn(lag.StateBlocked), statesKnown())),
+			tileWidth, unitExact, steps(good, from(1, worrying)), countGroups(groupsIn(lag.StateBlocked))),
 		figure("Groups stopped or lost", "runbooks/group-stopped.md",
 			"Groups that do not commit although records are readable, or whose committed offset is out of range, counted once per topic. A group also counts while its page fires. Stuck groups lists them.",
-			tileWidth, unitExact, steps(good, from(1, bad)), number(groupsIn(failedStates...)+" or "+maxBy(byGroupTopic, pagedStates(present)), statesKnown())),
+			tileWidth, unitExact, steps(good, from(1, bad)), countGroups(groupsIn(failedStates...)+" or "+maxBy(byGroupTopic, pagedStates(present)))),
 		exporterProblemsTile(tileWidth),
 		numbered{stallHistory(), 13},
 		numbered{stuckHistory(), 100},
@@ -58,7 +61,7 @@ func heldRow() row {
 			fullWidth, tableHeight, "stalled for", blockerColumns()),
 		columns("Stuck groups", "runbooks/group-blocked.md",
 			"Blocked groups per partition, with the transaction, or per topic if the exporter reports no partition. Stopped, lost and ahead groups per topic.",
-			wideTable, tableHeight, "HWM lag", stuckColumns()),
+			wideTable, tableHeight, "HWM lag", rowsInApplication(stuckColumns())),
 		timeouts(fullWidth - wideTable),
 		numbered{exporterProblemsTable(wideTable), 101},
 		kafkaFault(fullWidth - wideTable),

@@ -30,8 +30,8 @@ func longestStall() choice {
 // worstOfGroups picks the partition that best explains the lag of the selected groups. At granularity
 // topic, only the stalls tell its partitions apart.
 func worstOfGroups() choice {
-	blocking := among(byPartition, stalledFor(rangePeak), rangePeak(of(blockedSeconds)))
-	lagging := firstOf(byTopic, gauge(byPartition, partitionLSOLag)(rangePeak), gauge(byPartition, stalled)(rangePeak))
+	blocking := among(byPartition, stalledFor(rangePeak), readersOf(byPartition, blockedSeconds)(rangePeak))
+	lagging := firstOf(byTopic, readersOf(byPartition, partitionLSOLag)(rangePeak), gauge(byPartition, stalled)(rangePeak))
 	return choice{
 		firstOf("", blocking, topicsOfGroups(lagging)),
 		"Shows the partition that blocked the selected groups for longest in the time range, or else the one with their highest LSO lag.",
@@ -50,7 +50,7 @@ func partitionRow(chosen choice) row {
 		over(offset(logEnd), "log end {{topic}}-{{partition}} {{cluster}}"),
 		over(offset("kafka_partition_high_watermark"), "high watermark {{topic}}-{{partition}} {{cluster}}"),
 		over(offset("kafka_partition_last_stable_offset"), "last stable offset {{topic}}-{{partition}} {{cluster}}"),
-		over(one(gauge(byGroupPartition, committed)), "committed by {{group}} {{topic}}-{{partition}} {{cluster}}"),
+		over(one(readersOf(byGroupPartition, committed)), "committed by {{group}} {{topic}}-{{partition}} {{cluster}}"),
 		over(offset("kafka_partition_log_start_offset"), "log start {{topic}}-{{partition}} {{cluster}}"),
 	)
 	offsets.FillOpacity(0).LineWidth(2).Legend(beside())
@@ -69,7 +69,7 @@ func partitionRow(chosen choice) row {
 		stacked(coloured(graph("Lag by cause", "concepts/offsets-and-lag.md",
 			"Distance from the slowest selected group to the log end. Consumer: readable but unread. Isolation: behind open transactions. Replication: not yet on all in-sync replicas. Each part shows its own peak, so the sum can exceed the lag."+which,
 			halfWidth, unitOffsets,
-			over(offset(partitionLSOLag), "consumer: LSO lag {{topic}}-{{partition}} {{cluster}}"),
+			over(one(readersOf(byPartition, partitionLSOLag)), "consumer: LSO lag {{topic}}-{{partition}} {{cluster}}"),
 			over(offset(unstable), "isolation: unstable {{topic}}-{{partition}} {{cluster}}"),
 			over(one(unreplicated), "replication: unreplicated {{topic}}-{{partition}} {{cluster}}"),
 		), map[string]string{"/^consumer/": colourRead, "/^isolation/": colourLSO, "/^replication/": colourLEO})).Legend(beside()),

@@ -45,7 +45,7 @@ func named(name string) string {
 }
 
 // variableLabels are the labels that have a dashboard variable of the same name.
-var variableLabels = []string{"cluster", "topic", "partition", "group"}
+var variableLabels = []string{"cluster", "topic", "partition", "application", "group"}
 
 // without returns a pseudo-matcher that makes a query ignore one variable.
 func without(label string) string { return "-" + label }
@@ -57,6 +57,11 @@ func of(name string, matchers ...string) string { return suffixed(name, "", matc
 // ofCluster is like of, but only the cluster variable applies. A page often lacks the label of a topic or
 // a group that it affects, and a selection must not hide that page.
 func ofCluster(name string, matchers ...string) string {
+	return ofProducers(name, append(matchers, without("application"))...)
+}
+
+// ofProducers is like of, but only the variables cluster and application apply.
+func ofProducers(name string, matchers ...string) string {
 	return of(name, append(matchers, without("topic"), without("partition"), without("group"))...)
 }
 
@@ -160,12 +165,16 @@ func labelValues(label, selector string) string {
 // label_values would need a pattern for __name__, which Google's managed Prometheus
 // rejects. The step equals Prometheus' lookback, so that no series is skipped.
 func valuesInAny(label string, names ...string) string {
+	return "query_result(" + seenInRange(label, "", names...) + ")"
+}
+
+// seenInRange has one series for each such value. matchers is empty, or begins with a comma.
+func seenInRange(label, matchers string, names ...string) string {
 	var values []string
 	for _, name := range names {
-		values = append(values, fmt.Sprintf(`group by (%s) (%s{cluster=~"$cluster"})`, label, named(name)))
+		values = append(values, fmt.Sprintf(`group by (%s) (%s{cluster=~"$cluster"%s})`, label, named(name), matchers))
 	}
-	now := strings.Join(values, " or ")
-	return fmt.Sprintf("query_result(%[1]s or max_over_time((%[1]s)[$__range:5m]))", now)
+	return fmt.Sprintf("%[1]s or max_over_time((%[1]s)[$__range:5m])", strings.Join(values, " or "))
 }
 
 // A word is a label value.

@@ -19,7 +19,7 @@ var (
 // Unlike info, they include unidentified transactions. Unlike the metric stalled, their
 // duration survives a restart.
 func stalls(matchers ...string) string {
-	return of(conditionSeconds, append(matchers, `condition=~"stalled|completing"`, `episode!=""`, without("group"))...)
+	return of(conditionSeconds, append(matchers, `condition=~"stalled|completing"`, `episode!=""`, without("group"), without("application"))...)
 }
 
 // stalledFor measures the stall of each stalled partition.

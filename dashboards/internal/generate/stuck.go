@@ -24,7 +24,7 @@ var (
 // timeInState measures the conditions of stuckStates. A condition can exist without its state, as
 // during the usual wait for a checkpoint.
 func timeInState(read reading) string {
-	conditions := read(of(conditionSeconds, oneOf("condition", stuckStates...), without("partition")))
+	conditions := read(of(conditionSeconds, oneOf("condition", stuckStates...), without("partition"), without("application")))
 	return maxBy(byGroupState, copyLabel(conditions, "condition", "state"))
 }
 
@@ -38,7 +38,8 @@ func stuckHistory() *timeseries.PanelBuilder {
 		return among(byGroupState, timeInState(read), states) + "\nor " + states
 	}
 	// Pages have their own ranking, because their duration can be unknown or have started again.
-	shown := fmt.Sprintf("topk(%[1]d, %[2]s) or topk(%[1]d, %[3]s)", incidentSeries, duration(rangePeak), pagedStates(rangePeak))
+	shown := fmt.Sprintf("topk(%[1]d, %[2]s) or topk(%[1]d, %[3]s)", incidentSeries,
+		everInApplication(duration(rangePeak)), everInApplication(pagedStates(rangePeak)))
 	return incidents("Stopped and blocked groups", "concepts/group-states.md",
 		"How long each group has been stopped, blocked, lost or ahead on a topic. The 20 longest of the time range, and up to 20 that paged. A duration can start again with a new exporter. Granularity group shows only pages.",
 		over(among(byGroupState, duration(stepPeak), shown), "{{group}} {{state}} on {{topic}} {{cluster}}"))

@@ -102,7 +102,7 @@ func throughput(by, total, offset string, keep topicFilter) string {
 	return top(graphSeries, by, speed, keep(rank))
 }
 
-// A topicFilter restricts a ranking of series that have no group label.
+// A topicFilter restricts a ranking to the selected groups, or to their topics.
 type topicFilter func(rank string) string
 
 func allTopics(rank string) string { return rank }
@@ -114,5 +114,5 @@ func topicsOfGroups(rank string) string {
 	activeStates := slices.DeleteFunc(lag.GroupStates(), func(s lag.GroupState) bool { return s == lag.StateInactive })
 	inactive := withState(rangePeak, lag.StateInactive)
 	active := fmt.Sprintf("(%s or %s @ end() unless on (%s) %s)", withState(rangePeak, activeStates...), of(committed), byGroupTopic, inactive)
-	return among(byTopic, rank, firstOf(byGroup, active, inactive))
+	return among(byTopic, rank, everInApplication(firstOf(byGroup, active, inactive)))
 }

@@ -125,7 +125,7 @@ func TestDashboardTables(t *testing.T) {
 		{"Collectors", "collector,complete", healthy, ".*", "groups 1; offsets 1; replicas 1; transactions 1; txnlog 1"},
 		{"Collectors", "collector,complete", brokerDown, ".*", "groups 1; offsets 0; replicas 1; transactions 1; txnlog 1"},
 	} {
-		variables := strings.NewReplacer("$group", c.group, "$cluster", ".*", "$topic", ".*", "$partition", ".*", "$__range", "1h")
+		variables := strings.NewReplacer("$group", c.group, "$cluster", ".*", "$topic", ".*", "$partition", ".*", "$application", ".*", "$__range", "1h")
 		var rows []string
 		for _, row := range tables[c.table].rows(t, input, variables, c.at) {
 			var cells []string

@@ -116,7 +116,7 @@ type picks map[string]string
 // filled substitutes variable values into an expression.
 func (p picks) filled(expression string) string {
 	values := []string{"$__rate_interval", "10s", "$__range", "1m"}
-	for _, name := range []string{"cluster", "topic", "partition", "group"} {
+	for _, name := range []string{"cluster", "topic", "partition", "application", "group"} {
 		value, picked := p[name]
 		if !picked {
 			value = ".*"
@@ -291,7 +291,7 @@ func (s *site) checkVariables(t *testing.T, b board, cluster string) {
 		}
 		if expr, ok := strings.CutPrefix(v.Query, "query_result("); ok {
 			expr = picks{"cluster": cluster}.filled(strings.ReplaceAll(strings.TrimSuffix(expr, ")"), "$__range", "1h"))
-			want := `{"` + v.Name + `":"` + map[string]string{"topic": "shipments", "group": "dispatch"}[v.Name] + `"}`
+			want := `{"` + v.Name + `":"` + map[string]string{"topic": "shipments", "application": "carrier-sync", "group": "dispatch"}[v.Name] + `"}`
 			if got := string(get(t, "http://"+s.crowd+"/api/v1/query?query="+url.QueryEscape(expr))); !strings.Contains(got, want) {
 				t.Errorf("variable %s lacks %s: %s", v.Name, want, got)
 			}

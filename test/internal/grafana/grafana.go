@@ -95,7 +95,7 @@ type View struct {
 	Range time.Duration
 	Step  time.Duration // $__interval, which a query's minimum step can exceed
 	// The variables. An empty one is All.
-	Cluster, Topic, Partition, Group string
+	Cluster, Topic, Partition, Application, Group string
 }
 
 // DefaultScrape is the scrape interval that a data source assumes, whatever that of its Prometheus is.
@@ -143,6 +143,7 @@ func (v View) request(target Target) (route string, parameters url.Values) {
 	query := strings.NewReplacer(
 		"$__range", model.Duration(v.Range).String(), "$__rate_interval", model.Duration(v.rateInterval(target)).String(),
 		"$cluster", cmp.Or(v.Cluster, all), "$topic", cmp.Or(v.Topic, all), "$partition", cmp.Or(v.Partition, all), "$group", cmp.Or(v.Group, all),
+		"$application", cmp.Or(v.Application, all),
 	).Replace(target.Expr)
 	if target.Instant {
 		return "query", url.Values{"query": {query}, "time": {v.End.Format(time.RFC3339)}}
@@ -213,6 +214,24 @@ func (v View) firstGap(target Target, from time.Time) (at time.Time, found bool)
 		}
 	}
 	return time.Time{}, false
+}
+
+// Results returns every series of a panel's queries as text, sorted.
+func (v View) Results(title string) (series []string) {
+	v.T.Helper()
+	for _, target := range v.panel(title).Targets {
+		if target.Instant {
+			for _, sample := range run[model.Vector](v, target) {
+				series = append(series, target.RefID+" "+sample.String())
+			}
+			continue
+		}
+		for _, line := range run[model.Matrix](v, target) {
+			series = append(series, target.RefID+" "+line.String())
+		}
+	}
+	slices.Sort(series)
+	return series
 }
 
 // Choices returns the sorted values of a dashboard's variable that uses query_result.
