@@ -233,11 +233,8 @@ func (r *reporter) stepsDuringOutage(service outage.Service) []string {
 
 // selectsFault reports whether a selected group or application waits, or a selected topic is impaired.
 func (r *reporter) selectsFault(f *outage.Fault) bool {
-	overlap := func(selection, waiting []string) bool {
-		return slices.ContainsFunc(selection, func(name string) bool { return slices.Contains(waiting, name) })
-	}
 	ofTopic := slices.ContainsFunc(f.Partitions, func(i *outage.Impairment) bool { return slices.Contains(r.Topics, i.Topic) })
-	return !r.Narrowed() || ofTopic || overlap(r.Groups, f.Groups) || overlap(r.Applications, f.Applications)
+	return !r.Narrowed() || ofTopic || slices.ContainsFunc(f.Groups, r.selected.NamesGroup) || slices.ContainsFunc(f.Applications, r.selected.HasApplication)
 }
 
 // describeFault gives the fault's condition the text of its alert.

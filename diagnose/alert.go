@@ -31,6 +31,9 @@ type Alert struct {
 	// Affects is "coordinators" on that step of a Kafka fault.
 	Affects string `json:"affects,omitempty"`
 
+	// Team is that of the declared application to which the alert goes.
+	Team string `json:"team,omitempty"`
+
 	// Since is when the problem began. DueInSeconds is the time until a pending alert is due.
 	Since        time.Time `json:"since"`
 	DueInSeconds *float64  `json:"due_in_seconds,omitempty"`
@@ -50,7 +53,7 @@ type Alert struct {
 func newAlert(a *alert.Alert) Alert {
 	out := Alert{
 		Name: a.Name, Severity: a.Severity(), State: string(a.State), MayBeFiring: a.MayBeFiring(),
-		Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects),
+		Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects), Team: a.Team,
 		Since: a.Since, Deadline: a.Deadline,
 		Summary: a.Title, NextStep: a.Step, Command: a.Command, Detail: a.WholeDetail(), Runbook: runbookOf(a.Kind),
 	}

@@ -17,6 +17,7 @@ func (r *reporter) coverage() {
 	r.checkHistory()
 	r.checkUpstream()
 	r.checkIDsSeen()
+	r.checkApplications()
 	r.omit(r.notFound...)
 }
 

@@ -145,6 +145,12 @@ func subject(m lag.Miss) string {
 
 // notListed returns the error for a selected topic or group that Kafka did not list.
 func (r *reporter) notListed(kind, object string, filtered bool) NotChecked {
+	sentence := fmt.Sprintf("%s %s is not listed: %s", kind, quote.Name(object), r.whyNotListed(kind, filtered))
+	return NotChecked{Kind: "not_listed", Subject: kind + " " + object, Count: 1, Sentence: sentence}
+}
+
+// whyNotListed names the causes that are possible.
+func (r *reporter) whyNotListed(kind string, filtered bool) string {
 	cause := "it does not exist"
 	if filtered {
 		cause = fmt.Sprintf("%[1]ss.include or %[1]ss.exclude hides it, %[2]s", kind, cause)
@@ -158,11 +164,11 @@ func (r *reporter) notListed(kind, object string, filtered bool) NotChecked {
 	if kind == "group" && len(r.view.Outages.MissingBrokers()) > 0 {
 		cause = "its coordinator is unavailable, " + cause
 	}
-	sentence := fmt.Sprintf("%s %s is not listed: %s, or this principal may not describe it", kind, quote.Name(object), cause)
+	cause += ", or this principal may not describe it"
 	if kind == "group" {
-		sentence += "; a group exists only after a join or a commit, and Spark keeps its offsets elsewhere"
+		cause += "; a group exists only after a join or a commit, and Spark keeps its offsets elsewhere"
 	}
-	return NotChecked{Kind: "not_listed", Subject: kind + " " + object, Count: 1, Sentence: sentence}
+	return cause
 }
 
 // hasGroupError reports whether a collection error already explains a group's absence.

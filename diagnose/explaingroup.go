@@ -39,6 +39,10 @@ func lagOf(lag *lag.Count, noun string) string {
 // explainGroup fills in an entry's headline, explanation and advice.
 func (r *reporter) explainGroup(f *Group) {
 	who, where := "group "+quote.Name(f.Group), f.names()
+	if f.Kind == KindIdle {
+		f.Headline = fmt.Sprintf("%s on %s is idle: it is the turn of %s", who, where, quote.Name(f.RelievedBy))
+		return
+	}
 	if !f.Kind.healthy() {
 		r.explainOwnAborts(f)
 	}

@@ -17,6 +17,12 @@ type Group struct {
 	Topic string `json:"topic"`
 	Kind  Kind   `json:"kind"`
 
+	// Application and Team are those of the group's entry in applications.
+	Application string `json:"application,omitempty"`
+	Team        string `json:"team,omitempty"`
+	// RelievedBy is the group whose turn it is. It is set with KindIdle.
+	RelievedBy string `json:"relieved_by,omitempty"`
+
 	Type    lag.GroupType `json:"type,omitempty"`
 	State   string        `json:"state,omitempty"`
 	Members *int          `json:"members,omitempty"`
@@ -87,9 +93,10 @@ type Owner struct {
 }
 
 // newGroup returns an entry without partitions.
-func newGroup(g *lag.GroupView, topic string, kind Kind) *Group {
+func (r *reporter) newGroup(g *lag.GroupView, topic string, kind Kind) *Group {
 	return &Group{
-		Group: g.Name, Topic: topic, Kind: kind, Type: g.Type, State: g.State, Members: g.Members.Pointer(),
+		Group: g.Name, Topic: topic, Kind: kind, Application: g.Application, Team: TeamOf(r.view, g),
+		Type: g.Type, State: g.State, Members: g.Members.Pointer(),
 		Partitions: []GroupPartition{}, Meaning: []string{}, Remedy: []string{}, view: g,
 	}
 }

@@ -67,8 +67,9 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 		}
 		f := byKind[kind]
 		if f == nil {
-			f = newGroup(g, t.Topic, kind)
+			f = r.newGroup(g, t.Topic, kind)
 			f.topic, f.uncommitted = t, g.ReadUncommitted || r.readsUncommitted(g.Name, t)
+			f.RelievedBy = t.RelievedBy
 			byKind[kind] = f
 		}
 		if c := causes[row]; c != nil && Kind(c.Kind.Name) == kind {
@@ -129,7 +130,7 @@ func (r *reporter) worthReporting(f *Group) bool {
 // on a topic lists only the readers that could be taken for stopped.
 func (r *reporter) showsHealthy(group string, waited time.Duration) bool {
 	looksStopped := len(r.Topics) > 0 && waited >= r.StillAfter
-	return slices.Contains(r.Groups, group) || looksStopped
+	return r.selected.NamesGroup(group) || looksStopped
 }
 
 // addRow adds a partition to an entry.
@@ -186,7 +187,7 @@ func (r *reporter) addRow(f *Group, t *lag.GroupTopicView, row *lag.GroupPartiti
 		}
 	case KindInactive, KindLost:
 		// A group that the user selected by name is expected to run.
-		expectedToRun := slices.Contains(r.Groups, f.Group)
+		expectedToRun := r.selected.NamesGroup(f.Group)
 		missesRecords := row.HasUnread || f.Kind == KindLost
 		if expectedToRun && missesRecords {
 			f.doubtful = true
@@ -204,7 +205,7 @@ func (r *reporter) sharesOf(g *lag.GroupView) {
 		}
 		f := byTopic[s.Topic]
 		if f == nil {
-			f = newGroup(g, s.Topic, KindShare)
+			f = r.newGroup(g, s.Topic, KindShare)
 			f.HWMLag = new(lag.Count)
 			byTopic[s.Topic] = f
 		}

@@ -27,6 +27,7 @@ const (
 	KindEndMarkers   = Kind("end_markers") // caught up; the lag is only markers or aborted records
 	KindConsuming    = Kind("consuming")
 	KindCaughtUp     = Kind("caught_up")
+	KindIdle         = Kind("idle")  // it is another group's turn
 	KindShare        = Kind("share") // a share group, which has no committed offsets
 )
 
@@ -34,15 +35,18 @@ const (
 func Kinds() []Kind {
 	return []Kind{
 		KindAhead, KindLost, KindBlocked, KindPending, KindStopped, KindUndetermined,
-		KindSlow, KindUnassigned, KindInactive, KindEndMarkers, KindConsuming, KindCaughtUp, KindShare,
+		KindSlow, KindUnassigned, KindInactive, KindEndMarkers, KindConsuming, KindCaughtUp, KindIdle, KindShare,
 	}
 }
 
-// healthy reports whether a group keeps up, and needs no remark.
-func (k Kind) healthy() bool { return k == KindConsuming || k == KindCaughtUp }
+// healthy reports whether a group keeps up or need not run, and so needs no remark.
+func (k Kind) healthy() bool { return k == KindConsuming || k == KindCaughtUp || k == KindIdle }
 
 // kindOf returns a row's state, or a remark that refines it; empty if unknown.
 func (r *reporter) kindOf(g *lag.GroupView, t *lag.GroupTopicView, row *lag.GroupPartitionView, p *lag.PartitionView) Kind {
+	if t.RelievedBy != "" {
+		return KindIdle
+	}
 	if row.State == lag.StateUnknown || p == nil {
 		return ""
 	}

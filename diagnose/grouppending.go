@@ -19,7 +19,7 @@ func (r *reporter) pendingOf(g *lag.GroupView) {
 		}
 		f := byTopic[c.Topic]
 		if f == nil {
-			f = newGroup(g, c.Topic, KindPending)
+			f = r.newGroup(g, c.Topic, KindPending)
 			f.HeldBack, byTopic[c.Topic] = true, f
 		}
 		f.Partitions = append(f.Partitions, GroupPartition{Partition: c.Partition, PendingSeconds: c.For.Seconds()})

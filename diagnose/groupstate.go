@@ -34,9 +34,11 @@ func (r *Report) GroupStates() GroupStates {
 // Of returns a group's state on a topic and a description. worst is the worst state of the group's
 // partitions. A partly stopped group that is catching up is undetermined until its page is due, because
 // a member may work on one partition at a time. If the report counts the group as stopped but a partition
-// has a worse state, the description names both states.
-func (s GroupStates) Of(group, topic string, worst lag.GroupState, catchingUp bool) (state lag.GroupState, description string) {
+// has a worse state, the description names both states. relievedBy is the group whose turn it is instead, or "".
+func (s GroupStates) Of(group, topic string, worst lag.GroupState, catchingUp bool, relievedBy string) (state lag.GroupState, description string) {
 	switch key := (groupOn{group, topic}); {
+	case relievedBy != "":
+		return lag.StateInactive, string(KindIdle)
 	case worst == lag.StateStopped && catchingUp && !s.paging[key]:
 		return lag.StateUndetermined, "partly stopped, catching up"
 	case worst == lag.StateStopped && s.doubted[key] && !s.counted[key]:

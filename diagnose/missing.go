@@ -101,7 +101,7 @@ func (r *reporter) recordUnusedDenials() {
 // addMissing adds a missing ACL once. A narrowed report omits harmless ACLs, unless it selects their resource.
 func (r *reporter) addMissing(op operation, t target, harmless bool, hides string, a ...any) {
 	object := t.names[0].Text
-	named := t.on == grant.Topics && slices.Contains(r.Topics, object) || t.on == grant.Groups && slices.Contains(r.Groups, object)
+	named := t.on == grant.Topics && slices.Contains(r.Topics, object) || t.on == grant.Groups && r.selected.NamesGroup(object)
 	if !harmless || !r.Narrowed() || named {
 		r.listMissing(op, t, harmless, hides, a...)
 	}

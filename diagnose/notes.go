@@ -18,11 +18,11 @@ func (r *reporter) notePairs() {
 	}
 }
 
-// noteDeclarations gives the declared interval of each selected group, so that the operator can see which
-// entry applies.
+// noteDeclarations gives the declared interval of each group that is selected by its own name, so that the
+// operator can see which entry applies.
 func (r *reporter) noteDeclarations() {
 	for _, g := range r.selected.groups {
-		if interval, known := g.CommitInterval.Get(); known && g.Rhythm.Declared {
+		if interval, known := g.CommitInterval.Get(); known && g.Rhythm.Declared && slices.Contains(r.Groups, g.Name) {
 			r.report.Notes = append(r.report.Notes, fmt.Sprintf("Group %s has a declared commit interval of %s.", quote.Name(g.Name), text.Span(interval)))
 		}
 	}

@@ -21,7 +21,7 @@ import (
 //
 // A report on a stopped group needs that transaction, because a restart can lose its records.
 func (r *reporter) ofSelectedGroup(id string) bool {
-	if len(r.Groups) == 0 || id == "" {
+	if len(r.Groups)+len(r.selected.declared) == 0 || id == "" {
 		return false
 	}
 	if r.relatedIDs == nil {

@@ -26,6 +26,12 @@ import (
 type Options struct {
 	Selection
 
+	// SeenProducers reports whether an application was seen to have a transactional producer. Nil assumes so.
+	SeenProducers func(application string) bool
+	// PossibleGroups returns every name that a declared application's groups can have, or nil if they are
+	// too many. It may be nil.
+	PossibleGroups func(application string) []string
+
 	// Bootstrap is the value of --bootstrap-server in commands.
 	Bootstrap string
 	// CommandConfig is the value of --command-config in commands. Empty omits the flag.
@@ -204,7 +210,9 @@ func (w *Watch) reporterWith(o Options) *reporter {
 	hidesGroups := covered.GroupsFiltered && len(w.options.Groups) == 0
 	o.TopicsFiltered = o.TopicsFiltered || hidesTopics
 	o.GroupsFiltered = o.GroupsFiltered || hidesGroups
-	return &reporter{Options: o, Watch: w, view: w.last, selected: o.In(w.last), audited: cmp.Or(auditcheck.WithGroups(w.audit, w.last), w.last.Audit), named: make(map[groupOn]bool), report: &Report{
+	selected := o.In(w.last)
+	o.Selection = selected.named
+	return &reporter{Options: o, Watch: w, view: w.last, selected: selected, audited: cmp.Or(auditcheck.WithGroups(w.audit, w.last), w.last.Audit), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
 		Conditions: []Condition{}, Groups: []Group{}, Missing: []Missing{}, NotRead: []NotChecked{},
 	}}

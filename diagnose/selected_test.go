@@ -40,8 +40,8 @@ func TestAnotherNameNeverHidesAProblem(t *testing.T) {
 					want = HeldBack
 				}
 				both := Selection{
-					slices.Concat(a.Groups, b.Groups), slices.Concat(a.Topics, b.Topics),
-					slices.Concat(a.TransactionalIDs, b.TransactionalIDs), slices.Concat(a.Applications, b.Applications),
+					Groups: slices.Concat(a.Groups, b.Groups), Topics: slices.Concat(a.Topics, b.Topics),
+					TransactionalIDs: slices.Concat(a.TransactionalIDs, b.TransactionalIDs), Applications: slices.Concat(a.Applications, b.Applications),
 				}
 				if got := w.ReportOn(both); got.Status != want {
 					t.Errorf("the %s is broken, and the report on the %s and the %s is %s: %s", broken, first, second, got.Status, got.Summary)

@@ -153,11 +153,11 @@ func (r *reporter) storesSelectedOffsets(topic string, partition int32) bool {
 	if topic != offsetsTopic {
 		return false
 	}
-	if slices.ContainsFunc(r.Groups, func(g string) bool { return r.offsetsPartitionOf(g) == partition }) {
+	storesHere := func(group string) bool { return r.offsetsPartitionOf(group) == partition }
+	if slices.ContainsFunc(r.Groups, storesHere) || slices.ContainsFunc(r.selected.groups, func(g *lag.GroupView) bool { return storesHere(g.Name) }) {
 		return true
 	}
 	return len(r.selected.wholeTopics) > 0 && slices.ContainsFunc(r.view.Groups, func(g lag.GroupView) bool {
-		storedHere := r.offsetsPartitionOf(g.Name) == partition
-		return storedHere && slices.ContainsFunc(g.Pending, func(c lag.PendingCommit) bool { return r.selected.HasWholeTopic(c.Topic) })
+		return storesHere(g.Name) && slices.ContainsFunc(g.Pending, func(c lag.PendingCommit) bool { return r.selected.HasWholeTopic(c.Topic) })
 	})
 }

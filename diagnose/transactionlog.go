@@ -41,14 +41,17 @@ func (r *reporter) checkTransactionLog() {
 		omit(logDenied)
 	case gap.State == condition.GapClosed && readFor < condition.EventLasts:
 		omit(logNewlyAllowed, text.Span(readFor), text.Span(condition.EventLasts-readFor))
-	case slices.ContainsFunc(r.Applications, r.view.LogCoverage.Omits):
+	case slices.ContainsFunc(r.producers(), r.view.LogCoverage.Omits):
 		omit(logFiltered)
 	}
 }
 
 // showsProducers reports whether the selection names producers or their topics.
-func (s Selection) showsProducers() bool { return s.ofProducers() || len(s.Topics) > 0 }
+func (r *reporter) showsProducers() bool {
+	return len(r.TransactionalIDs)+len(r.Topics)+len(r.producers()) > 0
+}
 
 // needsTransactionLog reports whether the status depends on the txnlog collector. Only that of an
-// application does, because its failures block nobody.
-func (s Selection) needsTransactionLog() bool { return len(s.Applications) > 0 }
+// application's producers does, because their failures block nobody. A single diagnosis never has that history,
+// and says so as it does for a transactional ID.
+func (r *reporter) needsTransactionLog() bool { return r.Unending && len(r.producers()) > 0 }

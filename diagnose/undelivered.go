@@ -13,7 +13,7 @@ import (
 
 // selectsEnded reports whether an ended hang belongs to the selection.
 func (r *reporter) selectsEnded(e lag.EndedHang) bool {
-	if len(r.Applications) > 0 {
+	if len(r.producers()) > 0 {
 		p := r.partition(e.Topic, e.Partition)
 		if p == nil || p.Application == "" || slices.Contains(r.Applications, p.Application) {
 			return true

@@ -8,9 +8,8 @@ import (
 )
 
 var (
-	idNotFound        = omission{"not_listed", "transactional ID %s not found: %s"}
-	idUnseen          = omission{"not_listed", "the exporter has not seen the transactional ID %s; check its spelling, or run the command without --exporter if the ID is new or this exporter cannot list it"}
-	applicationUnseen = omission{"not_listed", "the exporter has not seen the application %s; use the value of the application label, or --transactional-id for an ID"}
+	idNotFound = omission{"not_listed", "transactional ID %s not found: %s"}
+	idUnseen   = omission{"not_listed", "the exporter has not seen the transactional ID %s; check its spelling, or run the command without --exporter if the ID is new or this exporter cannot list it"}
 )
 
 // IDNotFound records that a transactional ID of the report could not be described.
@@ -19,19 +18,6 @@ func (w *Watch) IDNotFound(id string, cause error) {
 	entry := idNotFound.of("transactional ID "+id, quote.Name(id), quote.Printable(cause.Error()))
 	entry.Detail = cause.Error()
 	w.notFound = append(w.notFound, entry)
-}
-
-// ReportOnSeen is ReportOn for a caller that knows which applications exist. The report is not healthy
-// if the selection has an application that seen rejects.
-func (w *Watch) ReportOnSeen(s Selection, seen func(application string) bool) *Report {
-	own := *w
-	own.notFound = slices.Clone(w.notFound)
-	for _, application := range s.Applications {
-		if !seen(application) {
-			own.notFound = append(own.notFound, applicationUnseen.of("application "+application, quote.Name(application)))
-		}
-	}
-	return own.ReportOn(s)
 }
 
 // NotFound returns a sentence on each selected name that Kafka or the exporter does not list.

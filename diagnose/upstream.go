@@ -25,7 +25,7 @@ func (r *reporter) blockedUpstream() string {
 		return ""
 	}
 	for i := range r.decided.All {
-		if a := &r.decided.All[i]; a.Kind == condition.Blocked && a.State != alert.Ended && !slices.Contains(r.Groups, a.Group) {
+		if a := &r.decided.All[i]; a.Kind == condition.Blocked && a.State != alert.Ended && !r.selected.NamesGroup(a.Group) {
 			return a.Group
 		}
 	}

@@ -67,9 +67,10 @@ func (d Diagnosis) Run(ctx context.Context, c config.Config) (*diagnose.Report, 
 	}
 	defer kafka.Close()
 	about := diagnoseOptions(c, kafka)
-	about.Selection = d.Selection
+	seen := newObserved(c)
+	about.Selection, about.SeenProducers = d.Selection, seen.producers.has
 	about.Connection = d.Connection
-	watch, seen := diagnose.NewWatch(about), newObserved(c)
+	watch := diagnose.NewWatch(about)
 	if !d.watch(ctx, watch, seen, kafka, c) {
 		return nil, errors.New("interrupted before the first sweep finished")
 	}
@@ -186,8 +187,8 @@ func (d Diagnosis) Options(c config.Config) collector.Options {
 		options.TransactionLog = false // a few seconds of the log say nothing about a producer
 	}
 	if len(d.Groups) > 0 {
-		options.Groups = among(d.Groups, options.Groups)
-		options.GroupNames = slices.DeleteFunc(slices.Clone(d.Groups), func(name string) bool { return !options.Groups(name) })
+		// A group may be idle because it is another one's turn.
+		limitGroups(&options, c.Declared(), d.Groups, takingTurns(c.Declared(), d.Groups))
 	}
 	if len(d.Topics) > 0 {
 		options.Topics = among(append([]string{outage.OffsetsTopic}, d.Topics...), options.Topics)

@@ -23,6 +23,8 @@ type observed struct {
 	judge *judge.Judge
 	first *lag.View
 	last  judge.Result
+
+	producers seenProducers
 }
 
 // newObserved returns an observed without a view. Outside a pod, its alerts have the default
@@ -40,6 +42,7 @@ func (o *observed) next(view *lag.View) judge.Result {
 	if o.first == nil {
 		o.first = view
 	}
+	o.producers.observe(view)
 	o.last = o.judge.Next(view)
 	return o.last
 }
@@ -105,7 +108,7 @@ func (d Diagnosis) concerned(selected diagnose.Selected, r downstream.Result) (g
 		hasGroup := func(group string) bool {
 			return slices.ContainsFunc(topics, func(topic string) bool { return selected.HasGroupOn(group, topic) })
 		}
-		return slices.ContainsFunc(groups, hasGroup) || slices.Contains(d.TransactionalIDs, p.Root.Cause.TransactionalID)
+		return slices.ContainsFunc(groups, hasGroup) || selected.HasID(p.Root.Cause.TransactionalID) || selected.HasApplication(p.Root.Cause.Application)
 	}
 	for _, s := range r.Starved {
 		if !passes(s.Path) {
@@ -119,7 +122,7 @@ func (d Diagnosis) concerned(selected diagnose.Selected, r downstream.Result) (g
 		}
 		groups = append(groups, g)
 	}
-	onlyIDs := len(d.Groups)+len(d.Topics) == 0 && len(d.TransactionalIDs) > 0
+	onlyIDs := len(d.Groups)+len(d.Topics)+len(d.Applications) == 0 && len(d.TransactionalIDs) > 0
 	unrelated := len(groups) == 0 && !onlyIDs && !slices.ContainsFunc(r.Gaps, func(g downstream.Gap) bool { return passes(g.Path) })
 	for _, g := range r.Gaps {
 		if u := (diagnose.Untraced{Group: g.Group, Reason: g.Reason}); (unrelated || passes(g.Path)) && !slices.Contains(untraced, u) {

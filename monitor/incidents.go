@@ -95,6 +95,7 @@ func withSubject(line zerolog.Context, a incident.Alert) zerolog.Context {
 		line = line.Int32("broker", int32(*a.Broker))
 	}
 	line = withOptional(line, "application", a.Application)
+	line = withOptional(line, "team", a.Team)
 	line = withOptional(line, "transactional_id", a.TransactionalID)
 	return withOptional(line, "affects", a.Affects)
 }

@@ -201,7 +201,7 @@ func (m *Monitor) Status(printConfig func(io.Writer) error) web.Status {
 	return web.Status{
 		Cluster: m.config.Cluster, Brokers: m.config.Kafka.Brokers, Version: version.Text(),
 		View: m.pipeline.View, Report: m.reports.report, ReportOn: m.reports.reportOn, SeriesAdvice: m.cost.advice(m.config),
-		Incidents: m.incidents.List, DroppedIncidents: m.incidents.Dropped,
+		ApplicationOf: applicationOfGroup(m.config.Declared()), Incidents: m.incidents.List, DroppedIncidents: m.incidents.Dropped,
 		Recent: m.recent.Of, Activity: m.pipeline.Activity, UnappliedPatterns: m.unapplied.list,
 		TelemetryPath: m.config.Web.TelemetryPath, Configuration: printConfig, Proofs: m.proofs, Setup: m.setupCheck(),
 		Suggest: m.suggested.under(m.config),

@@ -42,7 +42,7 @@ func NewClustersHandler(clusters []Cluster, metrics http.Handler) http.Handler {
 	mux.Handle("GET /healthz", handlers[all[0].Cluster])
 	handleManual(mux, all[0].TelemetryPath)
 	mux.HandleFunc("GET /readyz", all.serveReadiness)
-	mux.Handle("GET /{$}", secured(http.HandlerFunc(all.serveIndex)))
+	mux.Handle("GET /{$}", secured(withValidQuery(http.HandlerFunc(all.serveIndex))))
 	mux.Handle("GET /api/", withValidQuery(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { reportQueue.serve(w, r, all.serveAPI) })))
 	mux.HandleFunc("GET /clusters/{name}/{route...}", func(w http.ResponseWriter, r *http.Request) {
 		h, found := handlers[r.PathValue("name")]
@@ -71,13 +71,14 @@ func (f fleet) serveAPI(w http.ResponseWriter, r *http.Request) {
 // onlyHeldBack returns the one cluster in which a report's selection exists and is held back. Another
 // cluster can have a problem on a topic of the same name, without having the named group.
 func (f fleet) onlyHeldBack(r *http.Request) (name string, found bool) {
-	selection := selectionOf(r.URL.Query())
-	if r.URL.Path != "/api/report" || !selection.Narrowed() || r.URL.Query().Get("cluster") != "" {
+	query := r.URL.Query()
+	if r.URL.Path != "/api/report" || query.Get("cluster") != "" {
 		return "", false
 	}
 	var held []string
 	for _, s := range f {
-		if s.ReportOn == nil {
+		selection := s.selectionOf(query)
+		if s.ReportOn == nil || !selection.Narrowed() {
 			continue
 		}
 		if report := s.ReportOn(selection); report != nil && report.Status == diagnose.HeldBack && report.NotFound() == nil {
@@ -107,19 +108,34 @@ func (f fleet) serveReadiness(w http.ResponseWriter, _ *http.Request) {
 	plain(w, status, word+lines)
 }
 
-func (f fleet) serveIndex(w http.ResponseWriter, _ *http.Request) {
+// serveIndex queues only a selection, because that needs reports of its own.
+func (f fleet) serveIndex(w http.ResponseWriter, r *http.Request) {
+	if f[0].selectionOf(r.URL.Query()).Narrowed() {
+		pageQueue.serve(w, r, f.renderIndex)
+	} else {
+		f.renderIndex(w, r)
+	}
+}
+
+// renderIndex shows the status of a selection in each cluster.
+func (f fleet) renderIndex(w http.ResponseWriter, r *http.Request) {
 	type row struct {
 		Name, URL string
 		Result    api.Status
 		freshness
 	}
 	var index struct {
+		Subject   string
 		Rows      []row
 		Freshness freshness // of the row that is old first
 	}
+	query, page := r.URL.Query(), "/"
+	if index.Subject = describeSelection(f[0].selectionOf(query)); index.Subject != "" {
+		page += "?" + query.Encode()
+	}
 	for _, s := range f {
 		fresh := freshnessOf(s.View(), s.Now())
-		index.Rows = append(index.Rows, row{s.Cluster, "./clusters/" + url.PathEscape(s.Cluster) + "/", s.snapshot().Status(), fresh})
+		index.Rows = append(index.Rows, row{s.Cluster, "./clusters/" + url.PathEscape(s.Cluster) + page, s.snapshotOf(query).Status(), fresh})
 	}
 	index.Freshness = slices.MinFunc(index.Rows, func(a, b row) int { return cmp.Compare(a.CurrentFor, b.CurrentFor) }).freshness
 	render(w, "text/html; charset=utf-8", func(w io.Writer) error { return templates.ExecuteTemplate(w, "clusters.html", index) })

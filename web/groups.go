@@ -8,13 +8,14 @@ import (
 	"github.com/lso-exporter/lso-exporter/web/api"
 )
 
-// stateCell is the state in a row of the groups table. Class selects its colour.
-type stateCell struct{ Class, Text string }
+// stateCell is the state in a row of the groups table. Class selects its colour. Turn is the group whose turn it is
+// instead, or empty.
+type stateCell struct{ Class, Text, Turn string }
 
 // StateOf returns the state of a row.
 func (p *page) StateOf(g api.Group) stateCell {
-	state, description := p.groupStates().Of(g.Group, g.Topic, g.State, g.CatchUp != nil)
-	return stateCell{state.String(), cmp.Or(description, "–")}
+	state, description := p.groupStates().Of(g.Group, g.Topic, g.State, g.CatchUp != nil, g.RelievedBy)
+	return stateCell{state.String(), cmp.Or(description, "–"), g.RelievedBy}
 }
 
 // groupsNotice says that a view, which may be nil, lacks groups. It is empty if none is missing.

@@ -16,7 +16,7 @@ func (s *Status) serveReport(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Status) renderReport(w http.ResponseWriter, r *http.Request) {
-	report := s.reportOn(selectionOf(r.URL.Query()))
+	report := s.reportOn(s.selectionOf(r.URL.Query()))
 	if view := s.View(); report == nil || view != nil && view.Expired(s.Now()) {
 		http.Error(w, s.snapshot().NotReady, http.StatusServiceUnavailable)
 		return
@@ -36,6 +36,9 @@ func (s *Status) reportOn(selection diagnose.Selection) *diagnose.Report {
 }
 
 // selectionOf returns the names that a query selects.
-func selectionOf(q url.Values) diagnose.Selection {
-	return diagnose.Selection{Groups: q["group"], Topics: q["topic"], TransactionalIDs: q["transaction"], Applications: q["application"]}
+func (s *Status) selectionOf(q url.Values) diagnose.Selection {
+	return diagnose.Selection{
+		Groups: q["group"], Topics: q["topic"], TransactionalIDs: q["transaction"],
+		Applications: q["application"], Teams: q["team"], ApplicationOf: s.ApplicationOf,
+	}
 }

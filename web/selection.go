@@ -17,6 +17,7 @@ func describeSelection(s diagnose.Selection) string {
 			parts = append(parts, kind+" "+quote.Name(name))
 		}
 	}
+	add("team", s.Teams)
 	add("group", s.Groups)
 	add("topic", s.Topics)
 	add("application", s.Applications)

@@ -35,6 +35,8 @@ type Status struct {
 	// ReportOn returns the report for a selection, or nil before the first sweep. If it is
 	// nil, every selection gets the report on the whole cluster.
 	ReportOn func(diagnose.Selection) *diagnose.Report
+	// ApplicationOf is that of [diagnose.Selection]. It may be nil.
+	ApplicationOf func(group string) string
 	// SeriesAdvice returns a note on the number of series, or "". It may be nil.
 	SeriesAdvice func() string
 	// UnappliedPatterns returns a sentence for each configured pattern that applies to no group. It may be nil.
@@ -140,9 +142,12 @@ func (s *Status) snapshot() api.Snapshot { return s.snapshotOf(nil) }
 // snapshotOf returns the current data on a query's selection. It omits a view that has expired or is
 // empty because the sweep failed.
 func (s *Status) snapshotOf(query url.Values) api.Snapshot {
-	selection := selectionOf(query)
+	selection := s.selectionOf(query)
 	view, report, now := s.View(), s.reportOn(selection), s.Now()
 	snapshot := api.Snapshot{Selection: selection, NotReady: oneLine(NotReady(view, now))}
+	if view != nil {
+		snapshot.Applications = view.Applications
+	}
 	if s.Incidents != nil {
 		snapshot.History = s.Incidents()
 	}
@@ -173,7 +178,7 @@ func render(w http.ResponseWriter, contentType string, write func(io.Writer) err
 
 // serveList lets an autoscaler bypass the queue. Its one row needs no report of its own, and its timeout is short.
 func (s *Status) serveList(w http.ResponseWriter, r *http.Request) {
-	if selection := selectionOf(r.URL.Query()); r.PathValue("list") == "groups" && api.IsPair(selection) {
+	if selection := s.selectionOf(r.URL.Query()); r.PathValue("list") == "groups" && api.IsPair(selection) {
 		snapshot := s.snapshot()
 		snapshot.Selection = selection
 		snapshot.ServeHTTP(w, r)

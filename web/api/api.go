@@ -19,6 +19,8 @@ type Snapshot struct {
 	Report   *diagnose.Report
 	NotReady string
 	History  []incident.Incident
+	// Applications are the declared ones, which are known without fresh data too.
+	Applications []lag.Application
 	// DroppedIncidents had an alert, and have left the history.
 	DroppedIncidents int
 	// Alerts are known after a failed sweep too, because nothing shows that they have ended.

@@ -22,8 +22,13 @@ type Group struct {
 	LSOLagSeconds  *float64       `json:"lso_lag_seconds,omitempty"`
 	HWMLagSeconds  *float64       `json:"hwm_lag_seconds,omitempty"`
 	CommitInterval *float64       `json:"commit_interval_seconds,omitempty"`
-	// Declared means that CommitInterval comes from groups.commit_intervals.
+	// Declared means that CommitInterval comes from the configuration.
 	Declared bool `json:"commit_interval_declared,omitempty"`
+
+	// Application and Team are those of the group's entry in applications. RelievedBy is the group whose turn it is instead.
+	Application string `json:"application,omitempty"`
+	Team        string `json:"team,omitempty"`
+	RelievedBy  string `json:"relieved_by,omitempty"`
 
 	// Backlog is the work that more replicas could do. The other fields are the report's forecast.
 	Backlog           *lag.Count `json:"backlog,omitempty"`
@@ -57,7 +62,7 @@ func (s Snapshot) Groups(q Query) (*Page[Group], error) { return s.groups(q, s.s
 
 // IsPair reports whether a selection is one group and one topic, which is what an autoscaler asks for.
 func IsPair(s diagnose.Selection) bool {
-	return len(s.Groups) == 1 && len(s.Topics) == 1 && len(s.TransactionalIDs)+len(s.Applications) == 0
+	return len(s.Groups) == 1 && len(s.Topics) == 1 && len(s.TransactionalIDs)+len(s.Applications)+len(s.Teams) == 0
 }
 
 // groupsOrPair is Groups, except that a pair gives at most its own row. Autoscalers read the first item,
@@ -80,10 +85,11 @@ func (s Snapshot) groups(q Query, selected func(group, topic string) bool) (*Pag
 		}
 		for _, t := range topics {
 			f := forecasts[history.Key{Group: g.Name, Topic: t.Topic}]
-			if selected(g.Name, t.Topic) && (q.finds(g.Name, t.Topic, t.State.String()) || q.finds(printedState(states(), g.Name, &t, f))) {
+			if selected(g.Name, t.Topic) && (q.finds(g.Name, t.Topic, t.State.String(), g.Application) || q.finds(printedState(states(), g.Name, &t, f))) {
 				items = append(items, Group{
 					Group: g.Name, Topic: t.Topic, State: t.State, Members: g.Members.Pointer(), LSOLag: t.LSOLag.Pointer(), HWMLag: t.HWMLag.Pointer(),
 					LSOLagSeconds: seconds(t.LSOLagFor), HWMLagSeconds: seconds(t.HWMLagFor), CommitInterval: seconds(g.CommitInterval), Declared: g.Rhythm.Declared,
+					Application: g.Application, Team: diagnose.TeamOf(s.View, &g), RelievedBy: t.RelievedBy,
 					Backlog: forecast.Backlog(s.View, &g, &t).Pointer(), CatchUp: f.CatchUpSeconds,
 					RetentionHeadroom: f.RetentionHeadroomSeconds, NoHeadroom: f.NoHeadroom, SizeHeadroom: f.SizeHeadroomSeconds,
 				})
@@ -96,7 +102,7 @@ func (s Snapshot) groups(q Query, selected func(group, topic string) bool) (*Pag
 
 // printedState returns a group's state on a topic in the words of the status page.
 func printedState(states diagnose.GroupStates, group string, t *lag.GroupTopicView, f diagnose.Forecast) string {
-	_, description := states.Of(group, t.Topic, t.State, f.CatchUpSeconds != nil)
+	_, description := states.Of(group, t.Topic, t.State, f.CatchUpSeconds != nil, t.RelievedBy)
 	return Words(description)
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // selectors are the parameters of a selection. Only they may be repeated.
-var selectors = []string{"group", "topic", "transaction", "application"}
+var selectors = []string{"group", "topic", "transaction", "application", "team"}
 
 // lists are the routes that take listParameters besides the selectors.
 var (

@@ -133,14 +133,15 @@ func (r reader) outranks(other reader) bool {
 }
 
 // readers returns a group for each partition: a named one, or else the one that is furthest behind.
-// Abandoned groups count only if they are named.
+// Abandoned groups count only if they are named, and those that wait for their turn only by their own name.
 func (s Snapshot) readers() map[incident.Partition]reader {
 	readers := make(map[incident.Partition]reader)
 	selected := s.selected()
 	for _, g := range s.View.Groups {
 		for t := range g.AllTopics {
-			named := slices.Contains(s.Selection.Groups, g.Name) && selected.HasGroupOn(g.Name, t.Topic)
-			if g.Abandoned && !named {
+			named := selected.NamesGroup(g.Name) && selected.HasGroupOn(g.Name, t.Topic)
+			idle := t.RelievedBy != "" && !slices.Contains(s.Selection.Groups, g.Name)
+			if g.Abandoned && !named || idle {
 				continue
 			}
 			for row := range t.AllPartitions {

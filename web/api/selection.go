@@ -15,7 +15,7 @@ import (
 
 // selected returns the meaning of the selection. Without a view, no topic narrows a group.
 func (s Snapshot) selected() diagnose.Selected {
-	return s.Selection.In(cmp.Or(s.View, &lag.View{}))
+	return s.Selection.In(cmp.Or(s.View, &lag.View{Applications: s.Applications}))
 }
 
 // selectedGroups returns whether a group on a topic is selected, or waits for a selected transaction.
@@ -38,7 +38,7 @@ func (s Snapshot) selectedPartitions(readers map[incident.Partition]reader) func
 	selected := s.selected()
 	return func(topic string, p *lag.PartitionView) bool {
 		return selected.HasWholeTopic(topic) || readers[incident.Partition{Topic: topic, Partition: p.Number}].named ||
-			s.namesProducer(holderOf(p), p.Application)
+			namesProducer(selected, holderOf(p), p.Application)
 	}
 }
 
@@ -46,7 +46,7 @@ func (s Snapshot) selectedPartitions(readers map[incident.Partition]reader) func
 func (s Snapshot) selectedIncidents() func(*incident.Incident) bool {
 	selected := s.selected()
 	selectsAlert := func(a incident.Alert) bool {
-		return selected.HasGroupOn(a.Group, a.Topic) || s.namesProducer(a.TransactionalID, a.Application)
+		return selected.HasGroupOn(a.Group, a.Topic) || namesProducer(selected, a.TransactionalID, a.Application)
 	}
 	return func(i *incident.Incident) bool {
 		onTopic := func(topic string) bool {
@@ -54,15 +54,12 @@ func (s Snapshot) selectedIncidents() func(*incident.Incident) bool {
 		}
 		const noTopic = "" // a Kafka fault can involve groups alone
 		return onTopic(noTopic) || slices.ContainsFunc(i.Partitions, func(p incident.Partition) bool { return onTopic(p.Topic) }) ||
-			s.namesProducer(i.TransactionalID, i.Applications()...) || slices.ContainsFunc(i.Alerts, selectsAlert) ||
-			slices.ContainsFunc(i.FailedTopics, onTopic) || slices.ContainsFunc(i.FailedIDs, func(id string) bool { return s.namesProducer(id) })
+			namesProducer(selected, i.TransactionalID, i.Applications()...) || slices.ContainsFunc(i.Alerts, selectsAlert) ||
+			slices.ContainsFunc(i.FailedTopics, onTopic) || slices.ContainsFunc(i.FailedIDs, func(id string) bool { return selected.HasID(id) })
 	}
 }
 
 // namesProducer reports whether the selection names a transaction, which may be empty, or one of some applications.
-func (s Snapshot) namesProducer(transaction string, applications ...string) bool {
-	named := func(application string) bool {
-		return application != "" && slices.Contains(s.Selection.Applications, application)
-	}
-	return transaction != "" && slices.Contains(s.Selection.TransactionalIDs, transaction) || slices.ContainsFunc(applications, named)
+func namesProducer(s diagnose.Selected, transaction string, applications ...string) bool {
+	return s.HasID(transaction) || slices.ContainsFunc(applications, s.HasApplication)
 }

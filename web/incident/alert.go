@@ -27,6 +27,7 @@ type Alert struct {
 	TransactionalID string        `json:"transactional_id,omitempty"`
 	Broker          *lag.BrokerID `json:"broker,omitempty"`
 	Affects         string        `json:"affects,omitempty"`
+	Team            string        `json:"team,omitempty"`
 
 	// Start is when the problem began, and Due when the alert became due. End is zero while it is due. An
 	// event, such as a timeout, ends with its last occurrence, which is earlier than its alert ends.
@@ -56,7 +57,7 @@ func PagesFirst[A interface{ IsPage() bool }](alerts []A) []A {
 func newAlert(a *alert.Alert, now time.Time) Alert {
 	out := Alert{
 		Name: a.Name, Severity: a.Severity(), Summary: a.Title, page: a.Critical(),
-		Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects), Start: a.Since, Due: now,
+		Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects), Team: a.Team, Start: a.Since, Due: now,
 	}
 	out.Partition, out.Broker = a.Numbers()
 	if a.Transaction != nil {

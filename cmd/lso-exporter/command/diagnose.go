@@ -59,7 +59,7 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 		PlaceHolder("HOST:PORT").StringVar(&flags.exporter)
 	flags.proof.add(command)
 	flags.cluster.add(command)
-	command.Flag("application", "Report on this application, with its timeouts, aborts and fencing. Needs --exporter. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.applications)
+	command.Flag("application", "Report on the groups and producers of this entry of applications. With --exporter, any value of the label application works. May be repeated.").PlaceHolder("NAME").StringsVar(&flags.applications)
 	cli.DurationFlag(command, "wait", "How long to keep polling, every 2s, while a verdict is pending. With 0s, poll once. Default: 75s (groups.still_after + 15s).", &flags.wait, 0, 24*time.Hour).
 		IsSetByUser(&flags.waitGiven)
 	runbook := command.Flag("runbook", "Print this runbook instead of a report. Takes its name, such as group-stopped, or an alert's link to it.").PlaceHolder("NAME").String()
@@ -98,14 +98,24 @@ func diagnoseCommand(app *kingpin.Application, p *cli.Process) {
 
 // ownConfig returns the configuration of a command that asks Kafka itself.
 func (f *diagnoseFlags) ownConfig(p *cli.Process, settings *config.Flags) (config.Config, error) {
-	if len(f.applications) > 0 || f.proof.httpConfig != "" && len(f.proof.sources) == 0 {
-		return config.Config{}, cli.Usage(errors.New("command line: --application and --exporter.http-config are for a running exporter; add --exporter=HOST:PORT"))
+	if f.proof.httpConfig != "" && len(f.proof.sources) == 0 {
+		return config.Config{}, cli.Usage(errors.New("command line: --exporter.http-config is for a running exporter; add --exporter=HOST:PORT"))
 	}
 	c, err := validConfig(p, settings)
 	if err != nil {
 		return c, err
 	}
+	for _, name := range f.applications {
+		if monitor.DeclaredApplication(c.Declared(), name) == nil {
+			return c, undeclared(name, "add --exporter=HOST:PORT to ask a running exporter")
+		}
+	}
 	return c, f.cluster.checkName(p, c)
+}
+
+// undeclared returns the error for a value of --application that no entry has.
+func undeclared(name, alternative string) error {
+	return cli.Usage(fmt.Errorf("command line: no entry of applications has the name %q; check --application and --config.file, or %s", name, alternative))
 }
 
 // givenConnection returns the given flags that select and secure the cluster. The brokers are added

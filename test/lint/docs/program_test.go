@@ -121,6 +121,9 @@ func (d workstation) translate(text string) string {
 	if waitsForGroup(text) {
 		text = someTimeout.ReplaceAllString(text, "") + " --timeout=1s"
 	}
+	if strings.Contains(text, "--config.file") && strings.Contains(text, " --application") { // the reader's file has the entry
+		text += " --applications='[{name: billing, groups: billing}]'"
+	}
 	return strings.NewReplacer(
 		"go run ./cmd/lso-exporter demo", "lso-exporter demo --web.listen-address=127.0.0.1:0",
 		"demo --scenario docs/guides/hanging-commit.txt", "demo --web.listen-address=127.0.0.1:0 --scenario scenario.txt",

@@ -1,0 +1,58 @@
+package monitor
+
+import (
+	"slices"
+
+	"github.com/lso-exporter/lso-exporter/collector"
+	"github.com/lso-exporter/lso-exporter/config"
+)
+
+// This file finds the groups that a command or a report needs for an application.
+
+// DeclaredApplication returns the entry with a name, or nil.
+func DeclaredApplication(d *config.Declared, name string) *config.Application {
+	all := d.Applications()
+	if i := slices.IndexFunc(all, func(a config.Application) bool { return a.Name == name }); i >= 0 {
+		return &all[i]
+	}
+	return nil
+}
+
+// possibleGroups returns every name that the groups of an entry with groups can have, or nil if they are not a short list.
+func possibleGroups(d *config.Declared, application string) []string {
+	a := DeclaredApplication(d, application)
+	if a == nil { // a view from before a reload can have it
+		return nil
+	}
+	return slices.DeleteFunc(literalNames(config.Filter{Include: a.Groups}), func(group string) bool { return d.OfGroup(group).Name != application })
+}
+
+// takingTurns returns the applications in which some groups take turns.
+func takingTurns(d *config.Declared, groups []string) (applications []string) {
+	for _, group := range groups {
+		if a := d.OfGroup(group); a != nil && a.TakeTurns {
+			applications = append(applications, a.Name)
+		}
+	}
+	return applications
+}
+
+// limitGroups narrows the filter of sweeps to some groups, and to those of some entries with groups.
+func limitGroups(options *collector.Options, d *config.Declared, groups, applications []string) {
+	filter, applicationOf := options.Groups, applicationOfGroup(d)
+	options.Groups = func(name string) bool {
+		wanted := slices.Contains(groups, name) || slices.Contains(applications, applicationOf(name))
+		return wanted && (filter == nil || filter(name))
+	}
+	names := slices.Clone(groups)
+	for _, application := range applications {
+		possible := possibleGroups(d, application)
+		if len(possible) == 0 {
+			options.GroupNames = nil
+			return
+		}
+		names = append(names, possible...)
+	}
+	slices.Sort(names)
+	options.GroupNames = slices.DeleteFunc(slices.Compact(names), func(name string) bool { return !options.Groups(name) })
+}
