@@ -17,7 +17,9 @@ import (
 // A Wait sweeps some groups until they have caught up.
 type Wait struct {
 	catchup.Goal
-	Timeout time.Duration
+	// Declared names entries of applications that have groups. Run adds them to the goal.
+	Declared []string
+	Timeout  time.Duration
 	// Logger receives debug output. The zero value discards it.
 	Logger zerolog.Logger
 	// Progress receives the report of each sweep but the last. An error ends the wait.
@@ -47,6 +49,7 @@ func (w Wait) Run(ctx context.Context, c config.Config) (*catchup.Report, error)
 		return nil, err
 	}
 	defer kafka.Close()
+	w.Applications = applicationGoals(c.Declared(), w.Declared)
 	runner, watch := collector.NewRunner(kafka, w.options(c)), catchup.NewWatch(w.Goal, began)
 	inTime, cancel := context.WithDeadline(ctx, began.Add(w.Timeout+lastSweepTime))
 	defer cancel()
@@ -82,12 +85,29 @@ func (w Wait) Run(ctx context.Context, c config.Config) (*catchup.Report, error)
 	}
 }
 
+// applicationGoals returns the goals of some entries.
+func applicationGoals(d *config.Declared, names []string) (goals []catchup.Application) {
+	applicationOf := applicationOfGroup(d)
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		groups := func(view *lag.View) ([]string, bool) {
+			return slices.DeleteFunc(groupNames(view), func(group string) bool { return applicationOf(group) != name }), listsAllGroups(view)
+		}
+		goals = append(goals, catchup.Application{Name: name, TakeTurns: DeclaredApplication(d, name).TakeTurns, Groups: groups})
+	}
+	return goals
+}
+
 // options returns the collector options for the named groups. The settings on connections and groups apply.
 // Filters, scopes and collectors do not, because a topic that they hide would count as read.
 func (w Wait) options(c config.Config) collector.Options {
 	options := Diagnosis{Logger: w.Logger}.Options(c)
-	options.GroupNames = slices.Compact(slices.Sorted(slices.Values(w.Groups)))
-	options.Groups, options.ACLProbeGroup = among(w.Groups, nil), w.Groups[0]
+	options.Groups = nil
+	limitGroups(&options, c.Declared(), w.Groups, w.Declared)
+	if len(options.GroupNames) > 0 {
+		options.ACLProbeGroup = options.GroupNames[0]
+	} else {
+		options.ACLProbeGroup = config.Filter{Include: DeclaredApplication(c.Declared(), w.Declared[0]).Groups}.Example()
+	}
 	options.Topics, options.TopicNames, options.OnlyGroupTopics = nil, nil, true
 	options.Conclusive = true
 	options.Disabled, options.CensusPeriod, options.TransactionLog = nil, 0, false

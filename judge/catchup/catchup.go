@@ -20,7 +20,8 @@ import (
 
 // A Goal says what to wait for.
 type Goal struct {
-	Groups []string
+	Groups       []string
+	Applications []Application
 	// Topics limit each group that reads some of them. Each must be read by one of the groups.
 	Topics []string
 	// MaxLag is how long a record may have been readable without a commit, if it was written during the wait.
@@ -34,7 +35,9 @@ type Watch struct {
 	goal  Goal
 	began time.Time
 
-	groups     []*group
+	// groups has every group that was awaited or may be later, and awaited counts those of the last view.
+	groups     map[string]*group
+	awaited    int
 	partitions map[lag.TopicPartition]*ends
 	// topicIDs has the first ID of each topic. A re-created topic has another, and has lost its records.
 	topicIDs map[string]lag.TopicID
@@ -44,35 +47,66 @@ type Watch struct {
 
 // NewWatch returns a watch that has seen no view. began is the start of the wait.
 func NewWatch(goal Goal, began time.Time) *Watch {
-	w := &Watch{
-		goal: goal, began: began,
+	return &Watch{
+		goal: goal, began: began, groups: make(map[string]*group),
 		partitions: make(map[lag.TopicPartition]*ends), topicIDs: make(map[string]lag.TopicID), unfetchable: make(map[string]bool),
 	}
-	for _, name := range distinct(goal.Groups) {
-		w.groups = append(w.groups, newGroup(name))
+}
+
+// follow returns the state of a group, which it creates if necessary.
+func (w *Watch) follow(name string) *group {
+	if w.groups[name] == nil {
+		w.groups[name] = newGroup(name)
 	}
-	return w
+	return w.groups[name]
+}
+
+// choose returns the sorted groups that have to catch up in a view, and the applications for which that is not known.
+func (w *Watch) choose(view *lag.View) (awaited []string, undecided []Undecided) {
+	for _, name := range w.goal.Groups {
+		w.follow(name)
+		awaited = append(awaited, name)
+	}
+	for _, a := range w.goal.Applications {
+		groups, doubt := w.awaitedOf(a, view)
+		awaited = append(awaited, groups...)
+		if doubt != "" {
+			undecided = append(undecided, Undecided{Application: a.Name, Reason: doubt})
+		}
+	}
+	return distinct(awaited), undecided
 }
 
 // drains reports whether the groups must have read everything at the same moment. One may write what another
 // reads, so a group that has nothing to read now can get more for as long as any other has not finished.
-func (w *Watch) drains() bool { return w.goal.MaxLag == 0 && len(w.groups) > 1 }
+func (w *Watch) drains() bool { return w.goal.MaxLag == 0 && w.awaited > 1 }
 
 // Next applies the view of the next sweep.
 func (w *Watch) Next(view *lag.View) *Report {
 	w.observe(view)
+	awaited, undecided := w.choose(view)
+	w.awaited = len(awaited)
 	cluster, _ := view.Cluster.Get()
 	report := &Report{
-		Format: format, Status: CaughtUp, ClusterID: cluster.ID,
+		Format: format, Status: CaughtUp, ClusterID: cluster.ID, Groups: []Group{}, Undecided: undecided,
 		WaitedSeconds: view.Ended.Sub(w.began).Seconds(), MaxLagSeconds: w.goal.MaxLag.Seconds(), MinMembers: w.goal.MinMembers,
 	}
 	unread := distinct(w.goal.Topics)
 	read := make(map[string]bool)
-	for _, g := range w.groups {
-		found := w.judgeGroup(g, view)
+	for _, name := range slices.Sorted(maps.Keys(w.groups)) {
+		g := w.groups[name]
+		found := w.judgeGroup(g, view) // its turn may come, and its history then counts
+		if _, counts := slices.BinarySearch(awaited, name); !counts {
+			continue
+		}
+		found.Application = g.application
 		report.Groups = append(report.Groups, found)
 		report.Status = min(report.Status, found.Status)
 		maps.Copy(read, g.topics)
+	}
+	if len(undecided) > 0 { // any of their groups may read the named topics
+		report.Status = min(report.Status, Unknown)
+		return report
 	}
 	report.UnreadTopics = slices.DeleteFunc(unread, func(topic string) bool { return read[topic] })
 	if len(report.UnreadTopics) > 0 {

@@ -13,6 +13,8 @@ import (
 // group is the state of one group of the goal.
 type group struct {
 	name string
+	// application is the one of the goal that has the group, or empty.
+	application string
 	// topics has every topic on which the group was seen with a committed offset or an assignment. A topic stays,
 	// because a rebalance or a failed request can hide it.
 	topics map[string]bool
@@ -52,8 +54,9 @@ func newGroup(name string) *group {
 
 // observe applies a view in which the group's offsets were read, and reports whether it shows a commit.
 func (g *group) observe(v *lag.GroupView) (committed bool) {
+	g.topics = g.topicsWith(v)
+	g.wasAssigned = g.wasAssigned || len(v.Assignment.OrZero()) > 0
 	for t := range v.AllTopics {
-		g.topics[t.Topic] = true
 		for _, row := range t.Partitions {
 			if offset, known := row.Committed.Get(); known {
 				key := lag.TopicPartition{Topic: t.Topic, Partition: row.Partition}
@@ -68,14 +71,23 @@ func (g *group) observe(v *lag.GroupView) (committed bool) {
 			}
 		}
 	}
-	for _, assigned := range v.Assignment.OrZero() {
-		g.topics[assigned.Topic], g.wasAssigned = true, true
-	}
-	for _, share := range v.Shares {
-		g.topics[share.Topic] = true
-	}
 	g.hasCommitted = g.hasCommitted || committed
 	return committed
+}
+
+// topicsWith returns the group's topics together with those that a view shows.
+func (g *group) topicsWith(v *lag.GroupView) map[string]bool {
+	topics := maps.Clone(g.topics)
+	for t := range v.AllTopics {
+		topics[t.Topic] = true
+	}
+	for _, assigned := range v.Assignment.OrZero() {
+		topics[assigned.Topic] = true
+	}
+	for _, share := range v.Shares {
+		topics[share.Topic] = true
+	}
+	return topics
 }
 
 // selected returns the group's topics among some named ones, or all its topics if it reads none of those.

@@ -36,16 +36,26 @@ type Report struct {
 	MaxLagSeconds float64 `json:"max_lag_seconds"`
 	MinMembers    int     `json:"min_members,omitempty"`
 	Groups        []Group `json:"groups"`
+	// Undecided are the applications for which it is not known which groups have to catch up.
+	Undecided []Undecided `json:"undecided_applications,omitempty"`
 	// UnreadTopics are the named topics that none of the groups was seen to read.
 	UnreadTopics []string `json:"unread_topics,omitempty"`
 
 	readTopics []string // set with UnreadTopics
 }
 
+// Undecided is an application whose groups, or whose turn, the wait cannot determine.
+type Undecided struct {
+	Application string `json:"application"`
+	Reason      string `json:"reason"`
+}
+
 // Group is the state of one group.
 type Group struct {
-	Group  string `json:"group"`
-	Status Status `json:"status"`
+	Group string `json:"group"`
+	// Application is set if the group belongs to one of the goal.
+	Application string `json:"application,omitempty"`
+	Status      Status `json:"status"`
 	// Summary is one line on the group. Reasons say in full why the group has not caught up.
 	Summary string   `json:"summary"`
 	Reasons []string `json:"reasons,omitempty"`
@@ -74,12 +84,15 @@ type Partition struct {
 	Verdict         lag.Verdict `json:"verdict,omitempty"`
 }
 
-// Progress returns one line for each group that has not caught up, and one on the unread topics.
+// Progress returns one line for each group that has not caught up, for each undecided application, and one on the unread topics.
 func (r *Report) Progress() (lines []string) {
 	for _, g := range r.Groups {
 		if g.Status != CaughtUp {
 			lines = append(lines, g.Summary)
 		}
+	}
+	for _, u := range r.Undecided {
+		lines = append(lines, u.progress())
 	}
 	return append(lines, r.unreadTopics()...)
 }
@@ -95,6 +108,9 @@ func (r *Report) Lines() (lines []string) {
 		for _, reason := range g.Reasons {
 			lines = append(lines, "  "+reason)
 		}
+	}
+	for _, u := range r.Undecided {
+		lines = append(lines, u.verdict(r.WaitedSeconds), "  "+u.Reason)
 	}
 	return slices.Concat(lines, r.unreadTopics())
 }

@@ -90,8 +90,23 @@ func (s summary) progress(found []finding, first cause, reason string) string {
 			return line + s.quiet()
 		}
 	}
-	return name + ": " + strings.ToLower(reason[:1]) + reason[1:]
+	return withReason(name, reason)
 }
+
+func withReason(subject, reason string) string {
+	return subject + ": " + strings.ToLower(reason[:1]) + reason[1:]
+}
+
+func (u Undecided) progress() string {
+	return withReason("application "+quote.Name(u.Application), u.Reason)
+}
+
+// verdict returns the first line on an application that is undecided when the wait ends.
+func (u Undecided) verdict(waitedSeconds float64) string {
+	return "cannot tell after " + spanOf(waitedSeconds) + " which groups of application " + quote.Name(u.Application) + " have to catch up"
+}
+
+func spanOf(seconds float64) string { return text.Span(time.Duration(seconds * float64(time.Second))) }
 
 // quiet ends a line of progress with the time since the last commit.
 func (s summary) quiet() string {
@@ -259,7 +274,7 @@ func (s summary) errors() string {
 
 // verdict returns the first line on a group that has not caught up when the wait ends.
 func (g *Group) verdict(waitedSeconds float64) string {
-	name, waited := quote.Name(g.Group), text.Span(time.Duration(waitedSeconds*float64(time.Second)))
+	name, waited := quote.Name(g.Group), spanOf(waitedSeconds)
 	if g.Status == Unknown {
 		return "cannot tell after " + waited + " whether " + name + " has caught up"
 	}

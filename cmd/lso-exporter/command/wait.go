@@ -26,17 +26,19 @@ const mostMembers = 1_000_000
 
 // waitFlags are the flags of wait other than settings.
 type waitFlags struct {
-	goal    catchup.Goal
-	timeout time.Duration
-	output  string
-	cluster intendedCluster
+	goal         catchup.Goal
+	applications []string
+	timeout      time.Duration
+	output       string
+	cluster      intendedCluster
 }
 
 // waitCommand adds the command that waits until groups have caught up.
 func waitCommand(app *kingpin.Application, p *cli.Process) {
 	command := app.Command("wait", "Wait until groups have caught up. Exits with 0 if they have, 1 if one is slow, stopped, blocked or short of members at the timeout, 2 if unknown.")
 	flags := &waitFlags{goal: catchup.Goal{MaxLag: time.Minute}, timeout: 10 * time.Minute, output: "text"}
-	namesFlag(command, "group", "Wait for this group. Required. May be repeated.", &flags.goal.Groups)
+	namesFlag(command, "group", "Wait for this group. May be repeated.", &flags.goal.Groups)
+	namesFlag(command, "application", "Wait for the groups of this entry of applications, or with take_turns for the one that has members. May be repeated.", &flags.applications)
 	namesFlag(command, "topic", "Limit the groups that read this topic to the named topics. One of them must read it. May be repeated. Default: all their topics.", &flags.goal.Topics)
 	cli.DurationFlag(command, "max-lag", "Also wait for records that are written after the start, once they have been readable for this long. With 0s, wait until nothing is left to read, for all groups at once. Default: 1m.",
 		&flags.goal.MaxLag, 0, longestWait)
@@ -46,8 +48,8 @@ func waitCommand(app *kingpin.Application, p *cli.Process) {
 	flags.cluster.add(command)
 	settings := config.AddFlags(command)
 	command.Action(func(*kingpin.ParseContext) error {
-		if len(flags.goal.Groups) == 0 {
-			return cli.Usage(errors.New("command line: wait needs a group; add --group=NAME"))
+		if len(flags.goal.Groups)+len(flags.applications) == 0 {
+			return cli.Usage(errors.New("command line: wait needs a group; add --group=NAME or --application=NAME"))
 		}
 		c, err := validConfig(p, settings)
 		if err != nil {
@@ -56,8 +58,24 @@ func waitCommand(app *kingpin.Application, p *cli.Process) {
 		if err := flags.cluster.checkName(p, c); err != nil {
 			return err
 		}
+		if err := checkAwaitable(c, flags.applications); err != nil {
+			return err
+		}
 		return runWait(p, c, flags)
 	})
+}
+
+// checkAwaitable requires an entry with groups for each application.
+func checkAwaitable(c config.Config, applications []string) error {
+	for _, name := range applications {
+		switch a := monitor.DeclaredApplication(c.Declared(), name); {
+		case a == nil:
+			return undeclared(name, "use --group")
+		case a.Groups == nil:
+			return cli.Usage(fmt.Errorf("command line: the application %q has no groups to wait for; add groups to its entry, or use --group", name))
+		}
+	}
+	return nil
 }
 
 // namesFlag adds a repeatable flag for a name.
@@ -81,7 +99,7 @@ func runWait(p *cli.Process, c config.Config, flags *waitFlags) error {
 	}
 	progress := waitProgress{out: p.Stderr}
 	report, err := monitor.Wait{
-		Goal: flags.goal, Timeout: flags.timeout, Warn: warnTo(p),
+		Goal: flags.goal, Declared: flags.applications, Timeout: flags.timeout, Warn: warnTo(p),
 		Progress: func(report *catchup.Report) error {
 			err := checkCluster(report)
 			if err == nil {
