@@ -9,13 +9,19 @@ import (
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
-// unapplied names the configuration's patterns that apply to no group. A misspelled declaration would
-// otherwise only show as a late page. It is safe for concurrent use.
+// unapplied names the configuration's patterns that apply to no group or producer. A misspelled declaration
+// would otherwise only show as a late page. It is safe for concurrent use.
 type unapplied struct {
 	mu     sync.Mutex
 	config config.Config
-	// sentences are those of the last sweep that listed all groups. checked means that there was such a
-	// sweep under config.
+
+	ofGroups, ofProducers findings
+}
+
+// findings are the unapplied patterns for one sort of name.
+type findings struct {
+	// sentences are those of the last sweep that listed all names. checked means that there was such a
+	// sweep under the present configuration.
 	sentences []string
 	checked   bool
 }
@@ -25,8 +31,7 @@ func (u *unapplied) configure(c config.Config) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.config = c
-	u.sentences = nil
-	u.checked = false
+	u.ofGroups, u.ofProducers = findings{}, findings{}
 }
 
 // observe applies a view. It warns once for each configuration, because groups come and go.
@@ -36,25 +41,41 @@ func (u *unapplied) observe(view *lag.View, warn func(string)) {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	sentences := u.config.UnappliedPatterns(groupNames(view))
-	if !listsAllGroups(view) {
-		u.sentences = slices.DeleteFunc(sentences, func(s string) bool { return !slices.Contains(u.sentences, s) })
+	u.ofGroups.update(u.config.UnappliedPatterns(groupNames(view)), listsAllGroups(view), warn)
+	if counts, known := view.TransactionalIDs.Get(); known {
+		u.ofProducers.update(u.config.UnmatchedProducers(applicationsIn(counts)), true, warn)
+	}
+}
+
+// update applies the sentences of a sweep. One that has not listed all names can only end a finding.
+func (f *findings) update(sentences []string, listsAll bool, warn func(string)) {
+	if !listsAll {
+		f.sentences = slices.DeleteFunc(sentences, func(s string) bool { return !slices.Contains(f.sentences, s) })
 		return
 	}
-	u.sentences = sentences
-	if !u.checked {
-		u.checked = true
+	f.sentences = sentences
+	if !f.checked {
+		f.checked = true
 		for _, s := range sentences {
 			warn(s)
 		}
 	}
 }
 
-// list returns a sentence for each pattern that applies to no group.
+// applicationsIn returns the applications that have some transactional ID.
+func applicationsIn(counts []lag.IDCount) map[string]bool {
+	applications := make(map[string]bool)
+	for _, c := range counts {
+		applications[c.Application] = true
+	}
+	return applications
+}
+
+// list returns a sentence for each pattern that applies to nothing.
 func (u *unapplied) list() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return u.sentences
+	return slices.Concat(u.ofGroups.sentences, u.ofProducers.sentences)
 }
 
 // groupNames returns the groups of a view, including those that could not be read.

@@ -1,6 +1,8 @@
 package monitor
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/lso-exporter/lso-exporter/lag"
@@ -64,4 +66,18 @@ func TestAPatternIsLoggedOnceAndListedUntilItApplies(t *testing.T) {
 	expect("once it is deleted", viewOfGroups(), 1, 1)
 	u.configure(c)
 	expect("after a reload", viewOfGroups(), 2, 1)
+}
+
+func TestThePatternsOfAnEntryAreNamed(t *testing.T) {
+	var u unapplied
+	u.configure(configWith(t, "APPLICATIONS=[{name: billing, groups: biling, transactional_ids: tx-bil}, {name: shop, groups: shop, transactional_ids: shop-.*}]"))
+	var warnings []string
+	view := viewOfGroups("billing", "shop")
+	u.observe(view, func(w string) { warnings = append(warnings, w) })
+	view.TransactionalIDs = lag.Known([]lag.IDCount{{Application: "tx-bill", Count: 1}, {Application: "shop", Count: 1}})
+	u.observe(view, func(w string) { warnings = append(warnings, w) })
+	want := []string{`applications: the entry "billing: biling" matches no monitored group`, `applications: the entry "billing: tx-bil" applies to no transactional ID`}
+	if !slices.EqualFunc(warnings, want, strings.HasPrefix) || !slices.Equal(u.list(), warnings) {
+		t.Errorf("got the warnings %q and the list %q", warnings, u.list())
+	}
 }

@@ -30,9 +30,10 @@ func (c *Condition) AwaitsKafka() bool { return c.Delays.Has(delay.KafkaFault) }
 // hours. It may be a leftover or a dead service. The rules page only if an earlier exporter expected it.
 func (c *Condition) Dormant() bool { return c.Delays.Has(delay.Dormant) }
 
-// Configured reports whether the threshold of the condition's kind is not the default.
+// Configured reports whether the threshold of the condition's kind is not the default. A rule file of 0.13.0 with
+// a threshold of its own applies that to all other alerts.
 func (c *Condition) Configured() bool {
-	return c.Delays.Has(delay.Configured) || c.Delays.Has(delay.Lowered)
+	return c.Delays.Has(delay.Configured) || c.Delays.Has(delay.Lowered) || c.Delays.Has(delay.PageAfter)
 }
 
 // delay keeps the alert from beginning until the condition has an age.
