@@ -96,7 +96,7 @@ func (w *world) newFloorCases(c *config.Config) (cases []floorCase) {
 		if waited < halfAnHour || !p.seenWorking || p.reachedFloor || waited < w.limitOf(p.group, c)+halfAnHour {
 			continue
 		}
-		if !p.exempt(c) && !w.absent() {
+		if !p.exempt(c) && !w.relieved(p, c) && !w.absent() {
 			p.reachedFloor = true
 			cases = append(cases, floorCase{p.group, p.topic, w.now})
 		}
@@ -129,6 +129,20 @@ func (p *progress) exempt(c *config.Config) bool {
 	declared := c.Declared()
 	mayLeave := declared.Ephemeral(p.group) && !declared.PerhapsEphemeral(p.group)
 	return c.Alerts.OnlyTransactions || mayLeave || (unread == 1 && commitsLastRecord)
+}
+
+// relieved reports whether a group with which a group takes turns has committed on the topic since.
+func (w *world) relieved(p *progress, c *config.Config) bool {
+	return w.takesTurnsWith(p, c, func(other *progress) bool { return other.lastCommit > p.lastCommit })
+}
+
+// takesTurnsWith reports whether a group takes turns on its topic with another one that passes a test.
+func (w *world) takesTurnsWith(p *progress, c *config.Config, test func(*progress) bool) bool {
+	declared := c.Declared()
+	a := declared.OfGroup(p.group)
+	return a != nil && a.TakeTurns && slices.ContainsFunc(w.progress, func(other *progress) bool {
+		return other != p && other.topic == p.topic && declared.OfGroup(other.group) == a && test(other)
+	})
 }
 
 // limitOf returns a group's declared limit, or else the most that an exporter can have learned from its waits.

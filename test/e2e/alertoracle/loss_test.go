@@ -66,7 +66,8 @@ func (w *world) newLosses(c *config.Config) (cases []lossCase) {
 	watched := !w.absent() && !w.blind()
 	for _, p := range w.progress {
 		promised := p.seenWorking && watched && !p.loss.counted
-		if promised && w.hasLost(p, c) && !p.exempt(c) {
+		hasRead := func(other *progress) bool { return other.committed[0] >= w.topics[p.topic].logStart() }
+		if promised && w.hasLost(p, c) && !p.exempt(c) && !w.relieved(p, c) && !w.takesTurnsWith(p, c, hasRead) {
 			p.loss.counted = true
 			cases = append(cases, lossCase{p.group, p.topic, w.now})
 		}

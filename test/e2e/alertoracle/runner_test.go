@@ -85,10 +85,16 @@ type target struct {
 // startExporters starts a standalone exporter as a new pod, and sidecars as new containers of their pods.
 func (s *story) startExporters(w *world) (started []target) {
 	start := func(labels string, further ...string) {
+		if w.now > 0 {
+			further = slices.Concat(further, s.laterSettings)
+		}
 		c := settings(w.t, slices.Concat(s.settings, further)...)
 		started = append(started, target{monitor.NewSerialPipeline(w, c, w.sim.Now), labels, new(recorded)})
 	}
-	if s.exporters == nil {
+	for i, further := range s.instances {
+		start(fmt.Sprintf(`job="exporter",instance="%d-%.0f"`, i, w.now.Seconds()), further...)
+	}
+	if s.exporters == nil && s.instances == nil {
 		start(fmt.Sprintf(`job="exporter",instance="%.0f"`, w.now.Seconds()))
 	}
 	for i, further := range s.exporters {

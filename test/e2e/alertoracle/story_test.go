@@ -16,19 +16,21 @@ var longStories = flag.Bool("long-stories", false, "also run the stories of dail
 
 // story is a workload, and the notifications that on-call wants for each subject in it.
 type story struct {
-	name         string
-	length       time.Duration
-	scrape       time.Duration // scrapeInterval by default
-	cluster      layout
-	settings     []string           // of the rules and all exporters
-	exporters    [][]string         // the further settings of each sidecar; by default, there is one standalone exporter
-	rules        []byte             // instead of those for the settings
-	ownRules     string             // an operator's rule file, beside those for the settings
-	foreign      map[string]float64 // constant series that are not the exporter's
-	describeOnly bool               // the exporter has only Describe ACLs
-	setup        func(*world)
-	wanted       map[string]wanted // by a pattern for the subject
-	sameWith     []string          // settings that must change no alert; see variants
+	name          string
+	length        time.Duration
+	scrape        time.Duration // scrapeInterval by default
+	cluster       layout
+	settings      []string           // of the rules and all exporters
+	exporters     [][]string         // the further settings of each sidecar; by default, there is one standalone exporter
+	instances     [][]string         // the same for several standalone exporters, such as replicas or shards
+	laterSettings []string           // the further settings of the exporters that replace the first ones
+	rules         []byte             // instead of those for the settings
+	ownRules      string             // an operator's rule file, beside those for the settings
+	foreign       map[string]float64 // constant series that are not the exporter's
+	describeOnly  bool               // the exporter has only Describe ACLs
+	setup         func(*world)
+	wanted        map[string]wanted // by a pattern for the subject
+	sameWith      []string          // settings that must change no alert; see variants
 
 	// paged and says are checked without Prometheus too, unless paged is nil. paged has every subject with
 	// a page that is no deadline, and the time by which that page is due.
