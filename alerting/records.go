@@ -4,7 +4,6 @@ import (
 	"embed"
 	"regexp"
 	"strings"
-	"time"
 )
 
 // recordFiles holds one expression per recording rule, in the notation of scope.expand.
@@ -87,16 +86,12 @@ var fragments = strings.NewReplacer(
 	"$longest_pause", `max by($cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0)`,
 )
 
-// latePageLasts limits a page that a remembered pause has delayed until after its exporter gave the group up. It
-// is the default of alerts.group_seen, after which such a page ends otherwise. No exporter exports that setting.
-const latePageLasts = 24 * time.Hour
-
 // expand completes a query. Besides the fragments, $cluster and $namespace stand for the names of these labels,
-// $sidecar for sidecarJob and $job_namespace for namespaceOfJob. $keep_firing and $late_page_lasts are the seconds
-// of alerts.keep_firing and latePageLasts. A selector with braces gets the cluster's matcher.
+// $sidecar for sidecarJob and $job_namespace for namespaceOfJob. $keep_firing is the seconds of that setting.
+// A selector with braces gets the cluster's matcher.
 func (s scope) expand(query string) string {
 	names := strings.NewReplacer("$cluster", s.ClusterLabel, "$namespace", s.namespace(), "$sidecar", sidecarJob, "$job_namespace", namespaceOfJob,
-		"$keep_firing", seconds(s.KeepFiring), "$late_page_lasts", seconds(latePageLasts))
+		"$keep_firing", seconds(s.KeepFiring))
 	query = fragments.Replace(query)
 	query = names.Replace(strings.TrimSpace(query))
 	return selector.ReplaceAllStringFunc(query, func(start string) string {

@@ -60,7 +60,9 @@ groups:
           group by(cluster,id) (
             lso_exporter:overdue{subject!=""} >= 0 or lso_exporter:overdue{subject="",episode!="",witnessed=""} >= 0
             # An exporter that does not know a group's pause gives the group up too soon, even before its page.
-            or kafka_alert_pause_seconds{subject="lapsed"} - on(cluster,pause) group_left() max by(cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0) >= 0 < 86400
+            or kafka_alert_pause_seconds{subject="lapsed"} - on(cluster,pause) group_left() max by(cluster,pause) (last_over_time(lso_exporter:limit{pause!=""}[2h]) > 0) >= 0
+              # That page lasts as long as the exporter had waited when it gave up, and at most a day.
+              < on(cluster,id) group_left() clamp_max(min by(cluster,id) (min_over_time(kafka_alert_pause_seconds{subject="lapsed"}[1d])), 86400)
           )
       - record: lso_exporter:firing
         expr: |
