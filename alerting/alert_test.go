@@ -301,7 +301,11 @@ func defaults(t *testing.T) config.Alerts {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return loaded.AlertsAsGiven()
+	c, err := loaded.ValidatedOffline()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c.Alerts
 }
 
 // An inhibiting alert must outlast the alerts it inhibits. Otherwise the cause

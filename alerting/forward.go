@@ -51,10 +51,10 @@ func isOtherTicket(k *condition.Kind) bool { return !k.Critical && k != conditio
 
 func isLag(k *condition.Kind) bool { return k == condition.LagOffsets || k == condition.LagSeconds }
 
-// objectives returns the lag objectives in effect, for the reference.
+// objectives returns the entries of alerts.group_lag, for the reference.
 func (s scope) objectives() string {
 	var all []string
-	for _, o := range s.LagObjectives() {
+	for _, o := range s.GroupLag.Entries() {
 		all = append(all, o.String())
 	}
 	return strings.Join(all, ", ")

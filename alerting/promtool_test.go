@@ -54,7 +54,6 @@ func (s *story) config(t *testing.T) config.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Alerts = loaded.AlertsAsGiven()
 	return c
 }
 

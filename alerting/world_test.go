@@ -15,7 +15,6 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/lso-exporter/lso-exporter/config"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -349,7 +348,7 @@ func (r report) alert(m, started float64) alert.Alert {
 		a.Title += fmt.Sprint(" of minute ", int(m))
 	}
 	if isLag(r.kind) {
-		a.Objective = config.DefaultLagObjective().String()
+		a.Objective = ".* 100000 10m"
 	}
 	if r.kind.OfTransaction {
 		a.Transaction = &alert.Transaction{Cause: r.cause, Partial: r.cause.Verdict == lag.Unknown, Writes: r.writes, Blocked: r.blocked}

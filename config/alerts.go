@@ -1,13 +1,11 @@
 package config
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"net/url"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,8 +14,8 @@ import (
 	"github.com/lso-exporter/lso-exporter/internal/text"
 )
 
-// Alerts are the thresholds of the alert rules that "lso-exporter rules" prints.
-// A running exporter uses them too, so that its reports agree with the alerts.
+// Alerts are the thresholds of alerts. Exporters apply those on Kafka; see ExporterOnly. The rules that
+// "lso-exporter rules" prints have the others.
 type Alerts struct {
 	// Stalled is how long a transaction may hold an LSO.
 	Stalled time.Duration
@@ -33,8 +31,8 @@ type Alerts struct {
 	OnlyTransactions bool
 	// GroupBlocked and GroupStopped are how long a group may be in that state.
 	GroupBlocked, GroupStopped time.Duration
-	// GroupLag holds the lag objectives as configured; see LagObjectives. GroupLagFor is how long
-	// a group may exceed its objective.
+	// GroupLag holds the lag objectives as configured; see Declared.Objectives. GroupLagFor is how
+	// long a group may exceed its objective.
 	GroupLag    Declarations[LagObjective]
 	GroupLagFor time.Duration
 	// Commits is how long a committed offset may be above the HWM or below the log start
@@ -54,7 +52,7 @@ type Alerts struct {
 	// failed reload.
 	ExporterReload time.Duration
 	// ExporterStale is the age at which a sweep is stale. It is at least three times
-	// Sweep.Interval.
+	// Sweep.Interval, or 0 for an age that the rules derive from each exporter's interval.
 	ExporterStale time.Duration
 
 	// ClusterLabel is the name of the label that holds Config.Cluster, in metrics and rules.
@@ -105,21 +103,7 @@ func (o LagObjective) Absolute() bool {
 	return o.Offsets != d.Offsets || o.Age != d.Age || o.Pattern() != d.Pattern()
 }
 
-// LagObjectives returns the objectives in effect; the first match applies. The default objective follows
-// those of GroupLag, so that an entry for one group does not end the lag tickets of all others. An empty
-// GroupLag turns them all off. The chart's _rules.tpl repeats this.
-func (a Alerts) LagObjectives() []LagObjective {
-	forAllGroups := func(o LagObjective) bool { return o.Pattern() == defaultObjective.Pattern() }
-	own := a.GroupLag.entries
-	if len(own) == 0 || slices.ContainsFunc(own, forAllGroups) {
-		return own
-	}
-	return append(slices.Clip(own), defaultObjective)
-}
-
-// DefaultLagObjective returns the objective that applies to the groups that no entry of alerts.group_lag matches.
-func DefaultLagObjective() LagObjective { return defaultObjective }
-
+// defaultObjective applies to the groups that no entry of alerts.group_lag matches.
 var defaultObjective = LagObjective{Groups: regexp.MustCompile(matchAll), Offsets: 100_000, Age: 10 * time.Minute}
 
 // week is the longest threshold of an alert.
@@ -188,10 +172,9 @@ func defaultAlerts() Alerts {
 	return c.Alerts
 }
 
-// resolveAlerts derives the thresholds that depend on the sweep interval.
-func (c *Config) resolveAlerts(complain func(key, fault string)) {
-	c.Alerts.ExporterStale = cmp.Or(c.Alerts.ExporterStale, 3*c.Sweep.Interval+2*time.Minute)
-	if least := 3 * c.Sweep.Interval; c.Alerts.ExporterStale < least {
+// checkAlerts checks the thresholds that depend on the sweep interval.
+func (c *Config) checkAlerts(complain func(key, fault string)) {
+	if least := 3 * c.Sweep.Interval; c.Alerts.ExporterStale > 0 && c.Alerts.ExporterStale < least {
 		complain("alerts.exporter_stale", fmt.Sprintf("is shorter than three times sweep.interval (%s), the age at which views expire; increase it", text.Duration(least)))
 	}
 }

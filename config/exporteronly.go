@@ -32,7 +32,3 @@ func (l *Loaded) ExporterOnlyOrigins() (origins []Origin) {
 
 // IsFlag reports whether the value was given on the command line.
 func (o Origin) IsFlag() bool { return o.Source == fromCommandLine }
-
-// AlertsAsGiven returns the settings for the rules. Unlike those of [Loaded.Validated], none of them is derived
-// from sweep.interval, which the rules read from each exporter.
-func (l *Loaded) AlertsAsGiven() Alerts { return l.config.Alerts }

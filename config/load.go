@@ -321,7 +321,7 @@ func (l *Loaded) validated(connects bool) (Config, error) {
 		c.Kafka.resolveBrokers()
 	}
 	c.resolveTimeouts(complain)
-	c.resolveAlerts(complain)
+	c.checkAlerts(complain)
 	c.checkPageAfter(complain)
 	c.checkScope(complain)
 	c.checkShard(complain)

@@ -64,7 +64,6 @@ func TestDerivedDefaults(t *testing.T) {
 	want.Kafka.Brokers = []string{"kafka-1:9092"}
 	want.Kafka.RequestTimeout = time.Second
 	want.Sweep.Timeout = 7500 * time.Millisecond
-	want.Alerts.ExporterStale = 150 * time.Second
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v\nwant %+v", got, want)
 	}
@@ -1175,7 +1174,7 @@ func TestValidatedOffline(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, err := loaded.ValidatedOffline()
-	if err != nil || len(c.Alerts.GroupLag.Entries()) != 0 || c.Alerts.ExporterStale != 150*time.Second {
+	if err != nil || len(c.Alerts.GroupLag.Entries()) != 0 {
 		t.Errorf("%+v, %v", c.Alerts, err)
 	}
 	if _, err := loaded.Validated(); err == nil {

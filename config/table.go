@@ -19,7 +19,7 @@ var sections = []section{
 	{"collectors", "The parts of a sweep. Each can be disabled."},
 	{"transactions", "Lookup of blocking transactions, and transactional ID counts."},
 	{"audit", "Checks of the cluster's configuration."},
-	{"alerts", "Thresholds of the alert rules that `lso-exporter rules` prints."},
+	{"alerts", "Thresholds of alerts. Exporters apply those on Kafka, and the rules those on exporters."},
 	{"topics", "The topics to monitor. Expressions match whole names and apply before requests are sent."},
 	{"groups", "The consumer groups to monitor. Expressions match whole names and apply before requests are sent."},
 	{"compatibility", "Metrics under the names of other exporters."},

@@ -70,7 +70,7 @@ var blockerSources = []source{
 
 	declare(Metric{
 		Name: "kafka_partition_usual_transaction_seconds", Type: Gauge, Unit: "seconds", Collector: "transactions",
-		Meaning: "Usual transaction duration of the application that last held the partition: learned, or set by transactions.durations.",
+		Meaning: "Usual transaction duration of the application that last held the partition: learned, or declared.",
 		Sparse:  "for applications whose transactions regularly outlast transactions.look_up_after; with granularity compact, 90s",
 	}, partitionLabels, []string{"application"}, func(o *objects) []labelled[*lag.PartitionView] { return o.withUsualDuration },
 		func(p *lag.PartitionView, add emit) {

@@ -31,12 +31,11 @@ func ofGroupsThat(m Metric, test func(*lag.GroupView) bool) source {
 	}, groupLabels...)
 }
 
-// conditionSources are what the rules read beside the exporter's alerts:
+// conditionSources stand beside the exporter's alerts:
 //
-//   - kafka_condition_seconds, for thresholds that only the rules have. The dashboards read it too.
-//   - kafka_group_unread_offsets and kafka_group_unread_seconds, for lag objectives that the operator wrote.
-//   - kafka_group_running and kafka_group_dormant, to keep a group's limits while the group exists. Those
-//     objectives also read the second.
+//   - kafka_condition_seconds is for the dashboards.
+//   - kafka_group_unread_offsets and kafka_group_unread_seconds are for an operator's own rules on lag.
+//   - kafka_group_running and kafka_group_dormant let the rules keep a group's limits while the group exists.
 var conditionSources = []source{
 	ofConditions(Metric{
 		Name: "kafka_condition_seconds", Unit: "seconds, as of the sweep",
@@ -95,7 +94,7 @@ func (o *objects) addConditions() {
 		switch c := &o.Conditions.All[i]; {
 		case c.Kind.Level == condition.Partition && !o.shard.Owns(c.Topic):
 		case c.Dormant() && (c.Kind == condition.LagOffsets || c.Kind == condition.LagSeconds):
-			// The rules compare the backlog themselves. They need these only for its members.
+			// Every abandoned group has such a backlog.
 		case (c.Kind == condition.MayBeStopped || c.Kind == condition.NotCommitting) && !c.Due():
 		case c.Affects != outage.SomePartitions: // every fault has the narrower condition too
 		case !c.Kind.OfTransaction && c.Kind != condition.PendingCommit:

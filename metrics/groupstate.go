@@ -33,7 +33,7 @@ var groupStateSources = []source{
 
 	ofGroup(Metric{
 		Name: "kafka_group_commit_interval_seconds", Type: Gauge, Unit: "seconds",
-		Meaning: "Usual wait of a record for the group's commit, on its slowest topic: learned, or set by groups.commit_intervals. A learned value is not below the sweep interval.",
+		Meaning: "Usual wait of a record for the group's commit, on its slowest topic: learned, or declared. A learned value is not below the sweep interval.",
 		Sparse:  "once a whole commit cycle was observed, or if it is configured",
 	}, func(g *lag.GroupView, add emit) { seconds(g.CommitInterval, add) }),
 

@@ -15,11 +15,11 @@ const (
 	// essential are alerts, totals, and all else that the default rules read. They are never omitted.
 	// An incident adds such series, so a scrape can exceed the limit.
 	essential rank = iota
-	// ruleInput is the detail on trouble that plain rules, or rules with their own thresholds, read.
+	// ruleInput is the detail on trouble that plain rules and an operator's own rules read.
 	// The dashboards' tables of stalls read it too.
 	ruleInput
 	// partOfTotal is what a sidecar exports in place of a healthy group's totals.
-	// Without it, a sum over sidecars is too low, and the lag alerts that only rules compute cannot fire.
+	// Without it, a sum over sidecars is too low.
 	partOfTotal
 	// statistics are the histograms of the transaction log.
 	statistics

@@ -75,7 +75,7 @@ func (r *rollup) replacesGroup(group, topic string) bool {
 // replaces reports the same for the subject of a condition.
 //
 // A healthy application whose transactions take over 90 seconds still keeps a few series, which
-// rules with a lower threshold than the exporter's need. Their labels stay the same from one
+// the dashboards show. Their labels stay the same from one
 // transaction to the next.
 func (r *rollup) replaces(subject condition.Subject) bool {
 	if number, err := strconv.ParseInt(subject.Partition, 10, 32); err == nil && subject.Group == "" {

@@ -462,7 +462,7 @@ audit:
   # --audit.interval, LSO_EXPORTER_AUDIT_INTERVAL; source: default
   interval: 10m
 
-# Thresholds of the alert rules that `lso-exporter rules` prints.
+# Thresholds of alerts. Exporters apply those on Kafka, and the rules those on exporters.
 alerts:
   # How long a transaction may hold the last stable offset. Learned cadence extends it,
   # unless it is below the default.

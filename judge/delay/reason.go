@@ -51,7 +51,7 @@ var (
 	OnlyTransactions = declare("only_transactions", Setting, "alerts.only_transactions turns off the alerts on consumers.")
 
 	// UsualWait ends after 1.5 times the usual wait, plus 5 minutes.
-	UsualWait = declare("usual_wait", Time, "The group commits rarely, by its history or by groups.commit_intervals.")
+	UsualWait = declare("usual_wait", Time, "The group commits rarely, by its history or by its declaration.")
 
 	// Learning ends after 95 minutes, unless an earlier exporter knew the group or it is declared.
 	Learning = declare("learning", Time, "The group's usual wait is not known yet, and it may be an hourly job.")

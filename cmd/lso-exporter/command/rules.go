@@ -65,10 +65,10 @@ func rulesCommand(app *kingpin.Application, p *cli.Process) {
 		if err := refuseFlags(ignored); err != nil {
 			return err
 		}
-		if err := sameRules(loaded); err != nil {
+		if err := sameRules(c, loaded); err != nil {
 			return err
 		}
-		rules, err := flags.rules(alerting.All(c.Cluster, loaded.AlertsAsGiven()))
+		rules, err := flags.rules(alerting.All(c.Cluster, c.Alerts))
 		if err != nil {
 			return err
 		}
@@ -102,15 +102,15 @@ func refuseFlags(ignored []config.Origin) error {
 }
 
 // sameRules fails if one rule file would ignore a setting of a cluster.
-func sameRules(loaded *config.Loaded) error {
-	rulesOf := func(l *config.Loaded) []byte { return alerting.PrometheusRules(alerting.All("", l.AlertsAsGiven())) }
-	shared := rulesOf(loaded)
+func sameRules(c config.Config, loaded *config.Loaded) error {
+	rulesOf := func(c config.Config) []byte { return alerting.PrometheusRules(alerting.All("", c.Alerts)) }
+	shared := rulesOf(c)
 	for _, member := range loaded.Clusters() {
 		own, err := member.ValidatedOffline()
 		if err != nil {
 			return err
 		}
-		if !bytes.Equal(rulesOf(member), shared) {
+		if !bytes.Equal(rulesOf(own), shared) {
 			return cli.Usage(fmt.Errorf("cluster %q has its own settings for the rules, such as alerts.exporter_down; print the rules of each cluster with --cluster=NAME", own.Cluster))
 		}
 	}
