@@ -218,7 +218,7 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 		f.remedy("No transaction blocks the records of its other partitions. %s", condition.CheckApplication)
 	}
 	if f.Members != nil && *f.Members == 0 {
-		f.remedy("If it stops by design, or is a copy of offsets that MirrorMaker keeps" + advice.MakeEphemeral)
+		f.remedy("If it stops by design, or is a copy of offsets that MirrorMaker keeps%s", advice.MakeEphemeral(f.view.Application))
 	}
 }
 
@@ -298,7 +298,7 @@ func (r *reporter) describeLimit(f *Group) string {
 	case e.LateAfter <= r.StillAfter:
 		return late + ", by groups.still_after."
 	case e.Basis == lag.BasisConfigured:
-		return late + ", by groups.commit_intervals."
+		return late + ", by its declared commit interval."
 	case e.Usual > 0:
 		return late + ", because the group's usual wait is " + text.Span(e.Usual) + "."
 	}
@@ -330,7 +330,7 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	case f.waited() > 0:
 		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited at least %s for its first commit", who, where, text.Span(f.waited()))
 		f.meaning("%s", r.describeLimit(f))
-		f.remedy("Check the member's log. If the group stores its offsets outside Kafka" + advice.MakeEphemeral)
+		f.remedy("Check the member's log. If the group stores its offsets outside Kafka%s", advice.MakeEphemeral(f.view.Application))
 	default:
 		f.Headline = fmt.Sprintf("%s has no committed offset on %s, so its lag there is unknown", who, where)
 		f.meaning("No new record was seen. With auto.offset.reset=latest the group skips older records, and this is normal.")

@@ -30,7 +30,7 @@ var Stopped = &Kind{
 	Summary: "has stopped with records to read",
 	Impact:  "It does not commit in time, although records are readable.",
 	NextStep: CheckApplication + " On a partition without a committed offset, a restart can skip records. " +
-		"If it is idle by design, add it to groups.commit_intervals. If it is retired or a mirrored copy" + advice.MakeEphemeral,
+		"If it is idle by design, add it to groups.commit_intervals. If it is retired or a mirrored copy" + advice.MakeEphemeral(""),
 	Meaning: "A group that should be running has records to read, and reads next to nothing.",
 	Runbook: "group-stopped",
 	finder:  stateless(findStopped),
@@ -140,7 +140,7 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	case suspect != nil:
 		c.hint("There is a hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ". The application may be waiting for it, to restore that changelog.")
 	case neverCommitted(h.GroupView):
-		c.hint(neverCommittedHint)
+		c.hint(neverCommittedHint(h.GroupView))
 	case h.GroupView.Members.OrZero() > 0 && AllUnassigned(stopped):
 		c.hint("No member is assigned these partitions. Its subscription may match nothing, or its metadata may be outdated.")
 	case OneRecordBehind(h.GroupView, h.TopicView):
@@ -152,7 +152,9 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	return c
 }
 
-const neverCommittedHint = "It has never committed, and may be stuck on its first record. If it stores its offsets outside Kafka" + advice.MakeEphemeral
+func neverCommittedHint(g *lag.GroupView) string {
+	return "It has never committed, and may be stuck on its first record. If it stores its offsets outside Kafka" + advice.MakeEphemeral(g.Application)
+}
 
 // AllUnassigned reports whether a group's assignment lacks each of some partitions.
 func AllUnassigned(partitions []*lag.GroupPartitionView) bool {
