@@ -5,6 +5,7 @@
 // In the table, "it" is the group. An effect is a field of the view, from which the judge chooses the alerts.
 // The guesses with a star also apply to groups with a declared interval, and package groupstate decides
 // everything else about those. Their waits are still learned here, because a reload can remove a declaration.
+// A group of a declared application has no successor, and without an interval it gets its expectation from here.
 // A group with only Policy.FixedStillAfter has lag.Declared, but gets its duty from here.
 //
 //	  evidence                               guess                            effect                                  file
