@@ -286,7 +286,8 @@ func (b board) checkValues(t *testing.T, query func(string, bool) []series) {
 
 func (s *site) checkVariables(t *testing.T, b board, cluster string) {
 	for _, v := range b.Templating.List {
-		if v.Type != "query" {
+		// No application is declared here, and sidecars count no transactional IDs.
+		if v.Type != "query" || v.Name == "application" && strings.Contains(cluster, "sidecars") {
 			continue
 		}
 		if expr, ok := strings.CutPrefix(v.Query, "query_result("); ok {
