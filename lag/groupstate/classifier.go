@@ -54,8 +54,7 @@ func (t *Tracker) follow(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.Gro
 	c.expectedFor = policy.GroupSeen + late - t.settings.StillAfter
 	c.idle, c.selfAssigned = v.Empty() && m.seen.Quiet >= late, c.guesser.SelfAssigned()
 	c.followAssignment()
-	c.noteRuns()
-	m.application, m.hasInterval = v.Application, v.Rhythm.Declared
+	m.application = v.Application
 	return c
 }
 

@@ -31,10 +31,7 @@ type groupTracker struct {
 	briefRuns  int        // in a row, up to the last run; see classifier.countBriefRuns
 	shift      lag.Offset // what was added to each committed offset in topics; see Tracker.positionShift
 
-	// application and hasInterval are the group's declaration, as of the last sweep.
-	application string
-	hasInterval bool
-
+	application    string    // as of the last sweep
 	committedAfter time.Time // the last read before an offset changed; zero if none was seen to change
 	duty           lag.Duty  // as of the last sweep
 	stopped        bool      // some topic had StateStopped in that sweep
@@ -58,16 +55,13 @@ type topicCommitsTracker struct {
 	assignedUntil time.Time // the last sweep that followed one with a member on the topic; zero if none did
 	moved         bool      // some offset was seen to change
 
-	// ran is claim.ran, and relievedBy is lag.GroupTopicView.RelievedBy.
-	ran        time.Time
-	relievedBy string
-
+	turn    turn
 	guesses guess.Topic
 }
 
 // shownReadership returns the readership of the view. Relief hides the topic's own, which goes on.
 func (m *topicCommitsTracker) shownReadership() lag.Readership {
-	if m.relievedBy != "" {
+	if m.turn.relievedBy != "" {
 		return lag.ReadershipRelieved
 	}
 	return m.readership

@@ -10,7 +10,7 @@ func (c *classifier) setOwners(g *lag.GroupView) {
 	assignment, known := c.assignment()
 	for i := range g.Topics {
 		t, tracked := &g.Topics[i], c.tracked.commitsOn(g.Topics[i].Topic)
-		t.Readership, t.RelievedBy = tracked.shownReadership(), tracked.relievedBy
+		t.Readership, t.RelievedBy = tracked.shownReadership(), tracked.turn.relievedBy
 		t.Left = t.Readership.Left()
 		tracked.guesses.Describe(t)
 		t.Attendance = c.guesser.Attendance(t)

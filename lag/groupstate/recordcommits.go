@@ -58,9 +58,7 @@ func (c *classifier) recordTopic(commits *lag.TopicCommits, topic *topicCommitsT
 		m.observe(committed+shift, c.tracker.ended, period)
 		seen.LongestWait = max(seen.LongestWait, m.waited)
 	}
-	if seen.Moved {
-		topic.ran = at
-	}
+	topic.followTurn(at, seen.Moved, hasMembers || c.tracked.seen.HasMembers())
 	seen.Left = topic.readership.Left()
 	return seen
 }

@@ -6,15 +6,22 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/activity"
+	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
 // The groups billing-blue and billing-green take turns. After a switch to green, blue has no members and a growing
 // lag, as a dead service has. So blue is relieved on each topic on which it is green's turn: nothing waits for blue
 // there. The turn stays with the group that ran last, so that group pages if none runs.
 //
+// The turn passes only when the next group is seen to read. A switch thus has as much time as the restart of a single
+// group. A release that only joins, or a copy of offsets, neither ends the old group's page nor starts its wait again.
+//
 // Only a group that this tracker sees can relieve another, and that group is itself judged on the topic. An exporter
 // that sees only blue therefore pages for blue.
+
+// unreadTurn is how long a group that cannot be read keeps its turn, unless Kafka is the cause. It spans a few failed
+// requests and their backoff. A deleted group, or one that an ACL hides, must not keep the others from paging.
+const unreadTurn = 2 * time.Minute
 
 // A rota has the groups of one application that take turns.
 type rota []rotaGroup
@@ -24,9 +31,25 @@ type rotaGroup struct {
 	*groupTracker
 }
 
-// rotas returns the rota of each application among those of some groups. A group that could not be read keeps its
-// place, until a complete sweep shows that it is gone.
-func (t *Tracker) rotas(takingTurns []*classifier) map[string]rota {
+// A turn is what a group has done on a topic, as far as that decides whose turn it is.
+type turn struct {
+	// ran is when the group was last seen to read; zero if it never was.
+	ran time.Time
+	// position is the sum of its committed offsets. It decides between groups that were not seen to read,
+	// because the application has got that far.
+	position lag.Offset
+	// movedAlone means that the offsets have moved without members, and that the group has had none since.
+	movedAlone bool
+	// relievedBy is lag.GroupTopicView.RelievedBy.
+	relievedBy string
+}
+
+func (t *turn) compare(other *turn) int {
+	return cmp.Or(t.ran.Compare(other.ran), cmp.Compare(t.position, other.position))
+}
+
+// rotas returns the rota of each application among those of some groups.
+func (t *Tracker) rotas(view *lag.View, takingTurns []*classifier) map[string]rota {
 	if len(takingTurns) == 0 {
 		return nil
 	}
@@ -35,92 +58,100 @@ func (t *Tracker) rotas(takingTurns []*classifier) map[string]rota {
 		rotas[c.result.Application] = nil
 	}
 	for name, m := range t.groups {
-		if r, wanted := rotas[m.application]; wanted && !m.seen.Read.Before(t.complete) {
+		r, wanted := rotas[m.application]
+		if wanted && (view.Ended.Sub(m.seen.Read) <= unreadTurn || view.Outages.Clock(outage.Group(name)).Paused()) {
 			rotas[m.application] = append(r, rotaGroup{name, m})
 		}
 	}
 	return rotas
 }
 
-// A claim is the evidence that it is a group's turn on a topic.
-type claim struct {
-	group string
-	// ran is when the group last had members for the topic or committed there; zero if the tracker has seen neither.
-	ran time.Time
-	// position is the sum of its committed offsets. It decides between groups that ended before the tracker began,
-	// because the application has got that far.
-	position lag.Offset
-}
-
-func (a claim) compare(b claim) int {
-	return cmp.Or(a.ran.Compare(b.ran), cmp.Compare(a.position, b.position))
-}
-
-// claimOn returns the group's claim on a topic, if it has one.
-func (g rotaGroup) claimOn(topic string) (c claim, found bool) {
-	commits := g.commitsOn(topic)
-	if commits == nil {
-		return claim{group: g.name, ran: g.seen.Read}, g.startsOn(topic)
+// followTurn applies a sweep to a group's turn on a topic. It runs for all groups, because a reload can make them take
+// turns. moved means that some offset has changed, and hadMembers that the group had members in this sweep or the last.
+//
+// One commit without members can be an operator's reset. A program that reads commits again.
+func (m *topicCommitsTracker) followTurn(at time.Time, moved, hadMembers bool) {
+	caughtUp := !m.readership.Left() && !slices.ContainsFunc(m.partitions, func(p commitTracker) bool { return p.unread || !p.works })
+	if moved && m.turn.movedAlone || hadMembers && (moved || caughtUp) {
+		m.turn.ran = at
 	}
-	c = claim{group: g.name, ran: commits.ran}
-	for i := range commits.partitions {
-		c.position += commits.partitions[i].committed
-	}
-	return c, true
+	m.turn.movedAlone = !hadMembers && (moved || m.turn.movedAlone)
 }
 
-// startsOn reports whether a group without a committed offset on a topic is starting to read it. A new release that
-// never commits must not keep the old one from paging, so that ends with a crash loop. Without a declared interval, the
-// group's own page would come late, so it also ends once the group has had the time to start.
-func (m *groupTracker) startsOn(topic string) bool {
-	starting := m.hasInterval || m.seen.Read.Sub(m.seen.Joined) < activity.StartingUp
-	return m.seen.HasMembers() && m.hasMemberOn(topic) && m.seen.Starts < activity.CrashLoop && starting
-}
-
-// strongestOn returns the strongest claim on a topic, and the group that has it. The topic must have some claim.
-func (r rota) strongestOn(topic string) (strongest claim, holder rotaGroup) {
-	for _, g := range r {
-		c, found := g.claimOn(topic)
-		order := cmp.Or(c.compare(strongest), cmp.Compare(strongest.group, c.group)) // the name only makes it stable
-		if found && (holder.groupTracker == nil || order > 0) {
-			strongest, holder = c, g
+// advancePositions updates the group's positions, and returns the topics on which they have changed.
+func (m *groupTracker) advancePositions() (changed []*topicCommitsTracker) {
+	for _, topic := range m.topics {
+		var position lag.Offset
+		for i := range topic.partitions {
+			position += topic.partitions[i].committed
+		}
+		if position != topic.turn.position {
+			topic.turn.position, changed = position, append(changed, topic)
 		}
 	}
-	return strongest, holder
+	return changed
 }
 
-// noteRuns records on which topics the group runs now.
-func (c *classifier) noteRuns() {
-	for _, topic := range c.tracked.topics {
-		if c.tracked.seen.HasMembers() && !topic.readership.Left() {
-			topic.ran = c.sample.Ended
+// passTurns gives a turn to each group that never has members, such as a Flink job, and has committed beyond all
+// others. Its second checkpoint would come too late for that.
+func passTurns(takingTurns []*classifier, rotas map[string]rota) {
+	changed := make([][]*topicCommitsTracker, len(takingTurns))
+	for i, c := range takingTurns {
+		changed[i] = c.tracked.advancePositions()
+	}
+	for i, c := range takingTurns {
+		for _, topic := range changed[i] {
+			if c.group.ProtocolType == "" && rotas[c.result.Application].leads(topic) {
+				topic.turn.ran = c.sample.Ended
+			}
 		}
 	}
+}
+
+// leads reports whether one group's position on a topic is beyond that of all others.
+func (r rota) leads(own *topicCommitsTracker) bool {
+	return !slices.ContainsFunc(r, func(g rotaGroup) bool {
+		other := g.commitsOn(own.topic)
+		return other != nil && other != own && other.turn.position >= own.turn.position
+	})
 }
 
 // relieve decides on which topics it is another group's turn. The rota is nil unless the group takes turns.
 func (c *classifier) relieve(r rota) {
-	m := c.tracked
 	c.rota = r
-	for _, topic := range m.topics {
-		topic.relievedBy = ""
-		if r == nil || !c.result.Empty() {
+	for _, topic := range c.tracked.topics {
+		if topic.turn.relievedBy = c.relieverOn(topic); topic.turn.relievedBy == "" {
 			continue
 		}
-		own, _ := rotaGroup{c.group.Name, m}.claimOn(topic.topic)
-		strongest, holder := r.strongestOn(topic.topic)
-		// Two jobs without members can run side by side, and then commit one after the other.
-		mayRunBeside := c.selfAssigned && !c.idle && !own.ran.IsZero() && !holder.seen.HasMembers()
-		if strongest.compare(own) <= 0 || mayRunBeside {
-			continue
-		}
-		topic.relievedBy = strongest.group
 		topic.guesses.Interrupt()
-		for p := range m.partitionsOf(topic) {
+		for p := range c.tracked.partitionsOf(topic) {
 			p.endWait()
 			p.cycled = false
 		}
 	}
+}
+
+// relieverOn returns the other group whose turn it is on one of the group's topics, or "".
+func (c *classifier) relieverOn(topic *topicCommitsTracker) string {
+	if !c.result.Empty() {
+		return ""
+	}
+	holder, latest := rotaGroup{}, &topic.turn
+	for _, g := range c.rota {
+		other := g.commitsOn(topic.topic)
+		// The death of a group that may be ephemeral is only a ticket, which must not replace a page.
+		if other == nil || g.lifespan > c.tracked.lifespan && !g.seen.HasMembers() {
+			continue
+		}
+		if order := other.turn.compare(latest); order > 0 || order == 0 && g.name < holder.name { // the name only makes it stable
+			holder, latest = g, &other.turn
+		}
+	}
+	// Two jobs without members can run side by side, and then commit one after the other.
+	if holder.name != "" && !holder.seen.HasMembers() && c.selfAssigned && !c.idle && !topic.turn.ran.IsZero() {
+		return ""
+	}
+	return holder.name
 }
 
 // hasRead reports whether some group of the rota has committed an offset of a partition, or a later one. The

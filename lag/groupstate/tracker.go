@@ -60,7 +60,8 @@ func (t *Tracker) Observe(view *lag.View, s *lag.Sample) {
 			c.classify(nil)
 		}
 	}
-	rotas := t.rotas(takingTurns)
+	rotas := t.rotas(view, takingTurns)
+	passTurns(takingTurns, rotas)
 	for _, c := range takingTurns {
 		c.classify(rotas[c.result.Application])
 	}

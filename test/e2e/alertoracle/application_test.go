@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lso-exporter/lso-exporter/judge/objective"
 	"github.com/lso-exporter/lso-exporter/monitor"
 )
@@ -133,6 +135,17 @@ var colours = map[string]func(w *world, t *topic, blue, green string){
 		w.once(fault, func() { t.deleteBefore(g.at[0]) })
 		w.once(switchesBack-minute/3, func() { b.seekAll(g.at[0]) })
 	},
+	// The release fails, and so does each rollback.
+	"loops": func(w *world, t *topic, blue, green string) {
+		t.service(blue, w.unless(w.lives(0, 5*minute), w.crashing(4*minute), fault, never))
+		t.service(green, w.unless(w.lives(5*minute, fault), w.during(4*minute, 2*minute, 2*minute+20*time.Second, frozen), fault, never))
+	},
+	// Green dies. The operator resets blue to the end, and does not start it.
+	"reset": func(w *world, t *topic, blue, green string) {
+		b := t.service(blue, w.lives(0, 5*minute))
+		t.service(green, w.lives(5*minute, fault))
+		w.once(fault+17*minute, func() { b.seekAll(plenty) })
+	},
 	"retired": func(w *world, t *topic, blue, green string) {
 		w.once(fault+minute, t.service(blue, w.lives(0, fault)).delete)
 		t.service(green, w.lives(fault, never))
@@ -172,18 +185,21 @@ func takingTurns() story {
 			idle.service("idle-green", w.lives(5*minute, 11*minute))
 		},
 		wanted: map[string]wanted{
-			"(switch|back|expired|copied|retired|idle)-.*|(dies|freezes|jobs)-blue|absent-green|both-v2|cluster": nothing,
+			"(switch|back|expired|copied|retired|idle)-.*|(dies|freezes|jobs|reset)-blue|absent-green|both-v2|cluster": nothing,
 
 			"dies-green":    allOf(pagesOnceAt(due), ownedBy("dies", "shop")),
 			"freezes-green": pagesOnceAt(due),
 			"jobs-green":    pagesOnceAt(due),
 			"absent-blue":   pagesOnceAt(due),
-			"crashes-.*":    notifiedBy("KafkaGroupStopped", due+2*latency),
+			"loops-green":   pagesOnceAt(due),
+			"reset-green":   pagesOnceAt(due),
+			"crashes-blue":  pagesOnceAt(due),
 			"both-v1":       allOf(pagesOnceAt(due), ownedBy("both", "")),
 		},
 		paged: dueBy{
 			"dies-green": due + minute, "freezes-green": due + minute, "jobs-green": due + minute, "absent-blue": due + minute,
-			"both-v1": due + minute, "crashes-blue": due + 3*minute, "crashes-green": never,
+			"both-v1": due + minute, "crashes-blue": due + minute, "crashes-green": never,
+			"loops-green": due + minute, "loops-blue": never, "reset-green": due + minute,
 		},
 	}
 }
@@ -204,6 +220,85 @@ func TestStoriesOfSidecarsThatSeeOneColour(t *testing.T) {
 		paged:     dueBy{"dies-green": fault + 7*minute, "dies-blue": never},
 	}
 	s.check(t)
+}
+
+// Blue has ended, and some other group seems to have the turn.
+func TestNoGroupTakesATurnThatItCannotPageFor(t *testing.T) {
+	const ended = 10 * minute
+	for name, c := range map[string]struct {
+		other        func(w *world, orders *topic)
+		describeOnly bool
+		dueBy        time.Duration
+	}{
+		"it joins, and never commits": {dueBy: ended + 7*minute, other: func(w *world, orders *topic) {
+			orders.service("shop-green", w.unless(at(gone), at(frozen), ended, never))
+		}},
+		"it has only a copy of the offsets": {dueBy: ended + 7*minute, other: func(w *world, orders *topic) {
+			end, g := int64(0), orders.groupNamed("shop-green")
+			w.once(ended-w.tick, func() { end = orders.end[0] })
+			w.once(ended+3*minute, func() { g.seekAll(end) })
+		}},
+		"it may be ephemeral, and leaves": {dueBy: ended + 9*minute, other: func(w *world, orders *topic) {
+			orders.service("shop-0a1b2c3d-1111-2222-3333-444455556666", w.lives(ended-minute, ended+2*minute))
+		}},
+		"an ACL hides it": {dueBy: ended + 11*minute, describeOnly: true, other: func(w *world, orders *topic) {
+			orders.service("shop-green", w.lives(ended, ended+3*minute))
+			w.once(ended+2*minute, func() {
+				w.addACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLOperationAll, kmsg.ACLResourceTypeGroup, "shop-green")
+			})
+		}},
+	} {
+		s := story{
+			length: c.dueBy, cluster: promptCluster, describeOnly: c.describeOnly, paged: dueBy{"shop-blue": c.dueBy, "shop-green": never},
+			settings: []string{entries(`name: shop, groups: "shop-.*", take_turns: true, commit_interval: 10s`)},
+			setup: func(w *world) {
+				orders := w.busy("orders", partitions)
+				orders.service("shop-blue", w.lives(0, ended))
+				c.other(w, orders)
+			},
+		}
+		t.Run(name, func(t *testing.T) { s.compareDecisions(t, s.run(t)) })
+	}
+}
+
+// The first checkpoint of the new job creates its group, and its second one would come after the old job's page.
+func TestJobsWithRareCheckpointsTakeTurns(t *testing.T) {
+	t.Parallel()
+	const checkpoint, switches = 20 * minute, 40 * minute
+	s := story{
+		length: switches + 2*checkpoint, cluster: promptCluster, paged: dueBy{},
+		settings: []string{entries(`name: job, groups: "job-.*", take_turns: true, commit_interval: 20m`)},
+		setup: func(w *world) {
+			clicks := w.busy("clicks", 1)
+			blue, green := clicks.groupNamed("job-blue"), clicks.groupNamed("job-green")
+			w.each(func() {
+				switch {
+				case !w.every(checkpoint):
+				case w.now <= switches:
+					blue.read(plenty)
+				default:
+					green.read(plenty)
+				}
+			})
+		},
+	}
+	s.compareDecisions(t, s.run(t))
+}
+
+func TestStoriesOfAStallAfterAnOldStop(t *testing.T) {
+	for _, restart := range []time.Duration{never, fault - minute, fault + 3*minute} {
+		s := story{
+			length: fault + 15*minute, cluster: promptCluster,
+			settings: []string{entries(`name: shop, groups: mailer, transactional_ids: "tx-.*", commit_interval: 10s`)},
+			setup: func(w *world) {
+				w.busy("input", 1).consumer("mailer", w.lives(0, 5*minute))
+				w.opensAtFault("tx-0", "output", hour)
+				w.replacedAt(restart)
+			},
+			wanted: map[string]wanted{"mailer": pagesOnceAt(11 * minute), "shop": pagesOnceAt(fault + 10*minute)},
+		}
+		t.Run(fmt.Sprint("the exporter is replaced at ", restart), s.check)
+	}
 }
 
 func TestARelievedGroupMissesNoObjective(t *testing.T) {
