@@ -120,7 +120,7 @@ func (s scope) forward(k *condition.Kind) Alert {
 //
 // Every stop of a declared application has the label application, even if its producers work. So a stall that
 // began after the stop is a new problem, as it is for an exporter. Two exporters can differ by a minute in
-// the age of their reports.
+// when they find a problem to begin.
 func (s scope) unlessPagedElsewhere() string {
 	return s.expand(fmt.Sprintf(`
 # A stall does not begin while another exporter pages for its transaction or its application's group.
@@ -128,9 +128,14 @@ unless on($cluster,topic,partition) ((
   lso_exporter:alert{alertname=~%[1]q}
   or ALERTS{alertname=~%[1]q}
   or lso_exporter:alert{alertname="KafkaLSOStalled"} and on($cluster,application) ALERTS{alertname="KafkaGroupStopped",application!=""}
-    unless on($cluster,id) kafka_alert_seconds{alertname="KafkaLSOStalled"} + 60 < on($cluster,application) group_left()
-      min by($cluster,application) (kafka_alert_seconds{alertname="KafkaGroupStopped"} and on($cluster,id) lso_exporter:firing{})
-) unless on($cluster,topic,partition) ALERTS{alertname="KafkaLSOStalled"})`, strings.Join(alert.SupersededBy(condition.Stalled), "|")))
+    unless on($cluster,id) %[2]s - 60
+      > on($cluster,application) group_left() max by($cluster,application) (%[3]s)
+) unless on($cluster,topic,partition) ALERTS{alertname="KafkaLSOStalled"})`, strings.Join(alert.SupersededBy(condition.Stalled), "|"), began(condition.Stalled), began(condition.Stopped)))
+}
+
+// began returns when the problem behind each alert of a kind began, also before the present exporter started.
+func began(k *condition.Kind) string {
+	return fmt.Sprintf(`0 * lso_exporter:alert{alertname=%q} + on($cluster,id) group_left() min by($cluster,id) (lso_exporter:began{})`, k.Alert)
 }
 
 // routingOf returns the labels that a kind's alert can have beyond its subject.

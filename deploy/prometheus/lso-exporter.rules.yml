@@ -230,8 +230,8 @@ groups:
             lso_exporter:alert{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
             or ALERTS{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
             or lso_exporter:alert{alertname="KafkaLSOStalled"} and on(cluster,application) ALERTS{alertname="KafkaGroupStopped",application!=""}
-              unless on(cluster,id) kafka_alert_seconds{alertname="KafkaLSOStalled"} + 60 < on(cluster,application) group_left()
-                min by(cluster,application) (kafka_alert_seconds{alertname="KafkaGroupStopped"} and on(cluster,id) lso_exporter:firing)
+              unless on(cluster,id) 0 * lso_exporter:alert{alertname="KafkaLSOStalled"} + on(cluster,id) group_left() min by(cluster,id) (lso_exporter:began) - 60
+                > on(cluster,application) group_left() max by(cluster,application) (0 * lso_exporter:alert{alertname="KafkaGroupStopped"} + on(cluster,id) group_left() min by(cluster,id) (lso_exporter:began))
           ) unless on(cluster,topic,partition) ALERTS{alertname="KafkaLSOStalled"})
         keep_firing_for: 5m
         labels:

@@ -1,11 +1,13 @@
 package alert
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/judge/delay"
 	"github.com/lso-exporter/lso-exporter/judge/handover"
+	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
@@ -23,16 +25,27 @@ func (w *writer) producerOf(stop *condition.Condition) string {
 	if stop.Kind.Alert != condition.Stopped.Alert {
 		return ""
 	}
-	for _, stall := range w.relatedTo(w.view.Group(stop.Group)) {
+	g := w.view.Group(stop.Group)
+	for _, stall := range w.relatedTo(g) {
 		cause := stall.Cause
 		if cause.Verdict.NeedsRepair() || cause.Application == identity.Unnamed || w.view.DeclaredApart(stop.Group, cause.Application) {
 			continue
 		}
-		if linked := stall.likeness == identity.Equal || stall.holdsOffsets; linked && stall.spans(stop) {
+		if linked := stall.likeness == identity.Equal || stall.holdsOffsets; linked && stall.spans(stop) && !w.stoppedEarlier(g, stop, stall.Condition) {
 			return cause.Application
 		}
 	}
 	return stop.Producer
+}
+
+// stoppedEarlier reports whether a declared application's group had stopped well before one of its transactions
+// stalled. A stop that is older than this exporter has only the age of its records to show that. An entry can have many
+// groups, and one that has been dead for days must not stand for the next stall.
+func (w *writer) stoppedEarlier(g *lag.GroupView, stop, stall *condition.Condition) bool {
+	olderThanExporter := w.conditions.Observed-stop.For <= sameOnset
+	return g.Application == stall.Cause.Application && olderThanExporter && slices.ContainsFunc(stop.Rows, func(row *lag.GroupPartitionView) bool {
+		return row.LSOLagFor.OrZero()-stall.For > sameOnset
+	})
 }
 
 // joinSymptoms keeps the second symptom of an application from paging. was tests the state

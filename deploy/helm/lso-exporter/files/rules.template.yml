@@ -229,8 +229,8 @@ groups:
             lso_exporter:alert{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
             or ALERTS{alertname=~"KafkaTransactionNearTimeout|KafkaTransactionHanging|KafkaTransactionOwnerless|KafkaTransactionOverdue"}
             or lso_exporter:alert{alertname="KafkaLSOStalled"} and on(__cluster__,application) ALERTS{alertname="KafkaGroupStopped",application!=""}
-              unless on(__cluster__,id) kafka_alert_seconds{alertname="KafkaLSOStalled"} + 60 < on(__cluster__,application) group_left()
-                min by(__cluster__,application) (kafka_alert_seconds{alertname="KafkaGroupStopped"} and on(__cluster__,id) lso_exporter:firing)
+              unless on(__cluster__,id) 0 * lso_exporter:alert{alertname="KafkaLSOStalled"} + on(__cluster__,id) group_left() min by(__cluster__,id) (lso_exporter:began) - 60
+                > on(__cluster__,application) group_left() max by(__cluster__,application) (0 * lso_exporter:alert{alertname="KafkaGroupStopped"} + on(__cluster__,id) group_left() min by(__cluster__,id) (lso_exporter:began))
           ) unless on(__cluster__,topic,partition) ALERTS{alertname="KafkaLSOStalled"})
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
