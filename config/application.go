@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -116,7 +117,7 @@ func patternField(name, help string, field func(*Application) **regexp.Regexp) a
 	return applicationField{
 		name: name, help: help, kind: regexpKind,
 		set: func(a *Application, texts []string) (err error) {
-			if inline(texts) == "" {
+			if slices.Contains(texts, "") {
 				return errors.New("must not be empty, which would match nothing; write a regular expression, or remove the key")
 			}
 			*field(a), err = anyOf(texts)
@@ -158,13 +159,16 @@ func (a *Application) check() error {
 // checkPageAfter refuses a page_after that ends before the exporter can know whose transaction holds a
 // partition. That takes a sweep to see the stall, transactions.look_up_after, and a sweep for the lookup.
 // A third sweep may fail.
-func (c *Config) checkPageAfter(complain func(key, fault string)) {
+func (l *Loaded) checkPageAfter() (problems Problems) {
 	const sweeps = 3
-	least := c.Transactions.LookUpAfter + sweeps*c.Sweep.Interval
-	for _, a := range c.applications.all {
+	least := l.config.Transactions.LookUpAfter + sweeps*l.config.Sweep.Interval
+	for _, a := range l.config.applications.all {
 		if a.PageAfter > 0 && a.PageAfter < least {
-			complain(applicationsKey, fmt.Sprintf("has the entry %s, whose page_after is shorter than transactions.look_up_after plus three times sweep.interval; use at least %s",
-				quote(a.Name), text.Duration(least)))
+			p := l.problem(applicationsKey, fmt.Sprintf("entry %s has page_after %s, which is shorter than transactions.look_up_after plus three times sweep.interval; use at least %s",
+				quote(a.Name), text.Duration(a.PageAfter), text.Duration(least)))
+			p.Value = "" // the whole list
+			problems = append(problems, p)
 		}
 	}
+	return problems
 }

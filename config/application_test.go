@@ -119,15 +119,15 @@ func TestInvalidEntries(t *testing.T) {
 		first + "    groups: b\n    name: c":                                                            `:6: applications entry "b" has name twice`,
 		first + "    groups: '*-b'":                                                                     `:5: applications entry "b" has groups "*-b", which must be a regular expression, not a glob`,
 		first + "    groups: ''":                                                                        "must not be empty",
-		first + "    groups: []":                                                                        "must be a single regular expression",
+		first + "    groups: []":                                                                        "has groups without a value",
 		first + "    groups: ${UNSET}":                                                                  `:5: applications entry 2 has groups, which refers to the environment variable UNSET`,
-		first + "    groups: b\n    team:":                                                              `:6: applications entry "b" has team, which must have a value`,
+		first + "    groups: b\n    team:":                                                              `:6: applications entry "b" has team without a value`,
 		first + "    groups: b\n    team: 1.10":                                                         "put it in quotes",
 		first + "    groups: b\n    page_after: 30s":                                                    `:6: applications entry "b" has page_after "30s", which must be at least 1m`,
 		first + "    groups: b\n    max_lag_offsets: 1e3":                                               "must be a whole number above 0",
 		first + "    groups: b\n    commit_interval: 10":                                                "must be a duration with a unit",
 		first + "    transactional_ids: b\n    max_lag: 1m":                                             "has max_lag, which applies only to groups",
-		first + "    groups: b\n    page_after: 2m\nsweep: {interval: 1m}":                              `the entry "b", whose page_after is shorter than transactions.look_up_after plus three times sweep.interval; use at least 3m10s`,
+		first + "    groups: b\n    page_after: 2m\nsweep: {interval: 1m}":                              `applications entry "b" has page_after 2m, which is shorter than transactions.look_up_after plus three times sweep.interval; use at least 3m10s`,
 		"applications:\n" + strings.Repeat("  - {name: a, groups: a}\n", maxEntries+1):                  "has more than 1000 entries",
 		"applications:\n" + strings.Repeat("  - {name: a, groups: 'a{1000}'}\n", maxPatternSize/1000+1): "is too large",
 	} {
@@ -168,6 +168,15 @@ func TestEntriesFromEachSourceAreEqual(t *testing.T) {
 		s, _ := lookUp(applicationsKey)
 		if got := s.get(&again.Clusters()[0].config); !reflect.DeepEqual(got, s.get(&want)) {
 			t.Errorf("the printed configuration has %s", got)
+		}
+	}
+}
+
+func TestAVariableLosesNoEntry(t *testing.T) {
+	for _, between := range []string{", ", "\n", "\n---\n"} {
+		_, err := Load(Sources{Environment: []string{"LSO_EXPORTER_APPLICATIONS={name: a, groups: a}" + between + "{name: b, groups: b}"}})
+		if err == nil || !strings.Contains(err.Error(), "must be one list in YAML or JSON, with its brackets") {
+			t.Errorf("entries with %q between them: got %v", between, err)
 		}
 	}
 }

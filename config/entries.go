@@ -147,8 +147,11 @@ func (w *writtenEntry) add(key, value *yaml.Node) error {
 		return fmt.Errorf(`has %s twice; remove one, or begin a new entry with "- "`, key.Value)
 	}
 	f, scalars := writtenField{applicationField: &applicationFields[at], line: key.Line}, []*yaml.Node{value}
-	if f.kind == regexpKind && len(value.Content) > 0 && value.Kind == yaml.SequenceNode {
+	if f.kind == regexpKind && value.Kind == yaml.SequenceNode {
 		scalars = value.Content
+	}
+	if len(scalars) == 0 || isNull(value) {
+		return fmt.Errorf("has %s without a value; add one", f.name)
 	}
 	for _, scalar := range scalars {
 		if fault := wrongType(f.kind, scalar); fault != "" {
@@ -173,12 +176,12 @@ func parseEntries(texts []string) (entries []writtenEntry, err error) {
 	list := &yaml.Node{Kind: yaml.SequenceNode}
 	complain := func(_ int, fault string) { err = cmp.Or(err, errors.New(fault)) }
 	for _, text := range texts {
-		var document yaml.Node
-		if yaml.Unmarshal([]byte(text), &document) != nil || len(document.Content) == 0 {
-			return nil, errors.New("must be YAML or JSON, such as " + applicationsExample)
+		documents, invalid := parse([]byte(text))
+		if invalid != nil || len(documents) != 1 {
+			return nil, errors.New("must be one list in YAML or JSON, with its brackets, such as " + applicationsExample)
 		}
-		checkPlain(&document, false, complain)
-		if root := document.Content[0]; root.Kind == yaml.SequenceNode {
+		checkPlain(documents[0], false, complain)
+		if root := documents[0].Content[0]; root.Kind == yaml.SequenceNode {
 			list.Content = append(list.Content, root.Content...)
 		} else {
 			list.Content = append(list.Content, root)

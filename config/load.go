@@ -322,7 +322,7 @@ func (l *Loaded) validated(connects bool) (Config, error) {
 	}
 	c.resolveTimeouts(complain)
 	c.checkAlerts(complain)
-	c.checkPageAfter(complain)
+	problems = append(problems, l.checkPageAfter()...)
 	c.checkScope(complain)
 	c.checkShard(complain)
 	c.checkMemberLabels(complain)
