@@ -247,7 +247,7 @@ func (r *reporter) endangeredBy(a *alert.Alert) string {
 		return transaction
 	}
 	for _, id := range slices.Sorted(maps.Keys(r.lostMarkers)) {
-		if identity.Compare(a.Group, "", id) != identity.Unrelated {
+		if r.view.Likeness(a.Group, id, "") != identity.Unrelated { // the key can be an application
 			return r.lostMarkers[id]
 		}
 	}

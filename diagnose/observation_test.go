@@ -143,7 +143,7 @@ func TestReportsClaimOnlyWhatWasSeen(t *testing.T) {
 		},
 		"a declared interval explains a wait": {
 			scene:  pausing(lag.BasisConfigured).about(ofBilling),
-			says:   []string{"HEALTHY", "has not committed for at least 10 m", "late after 1 h 30 m, by groups.commit_intervals"},
+			says:   []string{"HEALTHY", "has not committed for at least 10 m", "late after 1 h 30 m, by its declared commit interval"},
 			avoids: []string{"is consuming"},
 		},
 		"a learned interval explains a wait on a selected topic": {

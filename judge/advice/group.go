@@ -14,11 +14,10 @@ const UnlessPurged = "Unless somebody called DeleteRecords, "
 // MakeEphemeral ends a sentence that begins with "If". The setting's price comes before its name. application is
 // that of the group's entry, or empty. An entry outranks the setting.
 func MakeEphemeral(application string) string {
-	const price = ", and you accept that its death will notify nobody, "
 	if application != "" {
-		return price + "move it from its entry in applications to alerts.ephemeral_groups."
+		return ", and you accept that its death will notify nobody, move it from its entry to alerts.ephemeral_groups."
 	}
-	return price + "add it to alerts.ephemeral_groups."
+	return ", and you accept that its death will notify nobody, add it to alerts.ephemeral_groups."
 }
 
 // resetToEarliest continues a group at the oldest records. Kafka's tool would reset the whole topic unless it is

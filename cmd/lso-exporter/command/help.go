@@ -33,8 +33,8 @@ var guides = map[string]cli.Guide{
 	"inspect": {Settings: clusterFlags, Examples: []string{"inspect" + exampleCluster + " --topic ledger --partition 0"}},
 	"repair":  {Settings: clusterFlags, Examples: []string{"repair" + exampleCluster + " --all"}},
 	"restore": {Settings: clusterFlags, Examples: []string{"restore" + exampleCluster + " --backup incident.jsonl"}},
-	"rules": {Settings: []string{"cluster", "alerts.stalled", "alerts.group-lag"}, Examples: []string{
-		"rules --alerts.stalled 5m",
+	"rules": {Settings: []string{"cluster", "alerts.grafana-url", "alerts.exporter-down"}, Examples: []string{
+		"rules --alerts.grafana-url https://grafana.example/",
 		"rules --format prometheusrule --namespace monitoring",
 	}},
 	"config check":   {Settings: connectionFlags, Examples: []string{"config check --config.file lso-exporter.yml"}},
