@@ -140,7 +140,7 @@ func began(k *condition.Kind) string {
 
 // routingOf returns the labels that a kind's alert can have beyond its subject.
 func (s scope) routingOf(k *condition.Kind) (labels []string) {
-	if k.OfTransaction || k.Level == condition.GroupTopic || k.Level == condition.GroupPartition {
+	if k.OfTransaction || k.OfEndedHangs() || k.Level == condition.GroupTopic || k.Level == condition.GroupPartition {
 		labels = append(labels, "application")
 	}
 	if k.Level != condition.Broker && k.Level != condition.Cluster {

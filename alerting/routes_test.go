@@ -174,7 +174,7 @@ func TestNotificationsAreSeparatePerGroupAndApplication(t *testing.T) {
 		got := exampleRoute(t).of(t, map[string]string{"alertname": a.Name, "severity": string(a.Severity)}).GroupBy
 		want := []string{"cluster", owner}
 		switch a.Name {
-		case "KafkaTransactionNearTimeout", "KafkaGroupRetentionImminent", "KafkaGroupCommitsLost", "KafkaGroupSkippedRecords":
+		case "KafkaTransactionNearTimeout", "KafkaTransactionUndelivered", "KafkaGroupRetentionImminent", "KafkaGroupCommitsLost", "KafkaGroupSkippedRecords":
 			want = []string{"cluster", "alertname", "application", "group"} // it pages again after an acknowledged page
 		case "KafkaTransactionTimedOut", "KafkaTransactionsAborting", "KafkaGroupOffsetCommitPending":
 			want = []string{"cluster", "application", "group"}

@@ -14,8 +14,11 @@ import (
 // selectsEnded reports whether an ended hang belongs to the selection.
 func (r *reporter) selectsEnded(e lag.EndedHang) bool {
 	if len(r.producers()) > 0 {
-		p := r.partition(e.Topic, e.Partition)
-		if p == nil || p.Application == "" || slices.Contains(r.Applications, p.Application) {
+		application := e.Application
+		if p := r.partition(e.Topic, e.Partition); application == "" && p != nil {
+			application = p.Application // its last holder
+		}
+		if application == "" || slices.Contains(r.Applications, application) {
 			return true
 		}
 	}

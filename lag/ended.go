@@ -54,6 +54,8 @@ type EndedHang struct {
 	ProducerID      int64
 	Start           Offset
 	TransactionalID string
+	// Application is that of the transactional ID. Only a running exporter sets it.
+	Application string
 
 	// Result has been known since Since.
 	Result HangResult

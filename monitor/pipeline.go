@@ -39,9 +39,11 @@ type Pipeline struct {
 
 	// mu ensures that a view arriving during a reload is judged and published exactly once,
 	// by the exposition that serves scrapes.
-	mu         sync.Mutex
-	judge      *judge.Judge
-	exposition *metrics.Exposition
+	mu    sync.Mutex
+	judge *judge.Judge
+	// applicationOf returns the application of a transactional ID. It is nil before Configure.
+	applicationOf func(id string) string
+	exposition    *metrics.Exposition
 }
 
 // NewPipeline returns a pipeline that has not swept yet. It sets options.Observer.
@@ -80,6 +82,7 @@ func (p *Pipeline) Configure(c config.Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.judge.Reconfigure(options)
+	p.applicationOf = c.Declared().ApplicationOf
 }
 
 // forget drops everything that is known about the cluster. The runner must have stopped, and
@@ -130,6 +133,11 @@ func (p *Pipeline) publish(view *lag.View) {
 func (p *Pipeline) expose(view *lag.View) (judged judge.Result, failure string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	for i := range view.EndedHangs {
+		if e := &view.EndedHangs[i]; e.TransactionalID != "" && p.applicationOf != nil {
+			e.Application = p.applicationOf(e.TransactionalID)
+		}
+	}
 	judged = p.Last()
 	judged.View = view
 	if cause, stack := panicOf(func() { judged = p.judge.Next(view) }); cause != nil {

@@ -407,7 +407,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionUndelivered
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUndelivered"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUndelivered"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -520,7 +520,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionExposed
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionExposed"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionExposed"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -534,7 +534,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/exposed-records.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionUnchecked
-        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUnchecked"}))
+        expr: topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUnchecked"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -745,7 +745,7 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionDeliveryUnconfirmed
         expr: |
-          topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,team,namespace,next_step,episode) (
+          topk by(cluster,topic,partition) (1, max by(cluster,topic,partition,application,team,namespace,next_step,episode) (
             last_over_time(lso_exporter:alert{alertname="KafkaTransactionUndelivered", episode!=""}[12h])
             unless on(cluster,id,episode) last_over_time(kafka_alert_settled_info[1d])
             unless on(cluster,id) lso_exporter:alert{alertname="KafkaTransactionUndelivered"}

@@ -103,8 +103,8 @@ type Alert struct {
 	notBefore time.Duration
 	// producer is the application that has failed together with a stopped group, if that is known.
 	producer string
-	// ofGroup is the declared application of the alert's group, or empty.
-	ofGroup string
+	// declared is the declared application of the alert's group or ended hang, or empty.
+	declared string
 	// ownObjective comes from the condition.
 	ownObjective bool
 	// leavesTime comes from the condition.
@@ -180,17 +180,23 @@ func (a *Alert) Application() string {
 	if a.Transaction != nil {
 		return a.Transaction.Application
 	}
-	return cmp.Or(a.Subject.Application, a.ofGroup, a.producer)
+	return cmp.Or(a.Subject.Application, a.declared, a.producer)
 }
 
 // setOwner applies the operator's declarations. The view may lack the alert's group, as after its deletion.
-func (a *Alert) setOwner(view *lag.View, applicationOfGroup func(string) string) {
+func (a *Alert) setOwner(view *lag.View, c *condition.Condition, applicationOfGroup func(string) string) {
 	if a.Group != "" && applicationOfGroup != nil {
-		a.ofGroup = applicationOfGroup(a.Group)
+		a.declared = applicationOfGroup(a.Group)
+	}
+	if c.Kind.OfEndedHangs() {
+		ends := condition.EndedBehind(view, c)
+		if at := slices.IndexFunc(ends, func(e lag.EndedHang) bool { return view.Application(e.Application) != nil }); at >= 0 {
+			a.declared = ends[at].Application
+		}
 	}
 	owner := a.Application()
 	if a.Group != "" && a.Transaction != nil {
-		owner = a.ofGroup
+		owner = a.declared
 	}
 	if declared := view.Application(owner); declared != nil {
 		a.Team = declared.Team

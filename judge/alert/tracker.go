@@ -136,7 +136,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 	for i, row := range c.Rows {
 		a.partitions[i] = row.Partition
 	}
-	a.setOwner(w.view, t.options.ApplicationOfGroup)
+	a.setOwner(w.view, c, t.options.ApplicationOfGroup)
 	a.decide(c.Delays.Without(delay.KafkaFault))
 	a.threshold = a.DueAfter
 	if before := t.previous[a.Key]; before != nil && before.continuesAs(&a) {

@@ -135,7 +135,7 @@ type Condition struct {
 
 	// Excused means that what was seen is still normal for the subject, as far as this exporter knows. An
 	// excused condition is never Due, and reports do not count it. It is exported all the same, because the
-	// rules may have a lower threshold, or may know that the wait began before this exporter started.
+	// rules may know that the wait began before this exporter started.
 	//
 	// For example, a Flink sink keeps each transaction open for 8 minutes. After 3 minutes, its partition
 	// has an excused Stalled. The excuse ends after 12 minutes, or sooner if the timeout is near.

@@ -415,7 +415,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionUndelivered
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUndelivered"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUndelivered"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -535,7 +535,7 @@ groups:
           transactional_id: '{{with $labels.transactional_id}}{{.}}{{else}}unknown{{end}}'
           verdict: '{{$labels.verdict}}'
       - alert: KafkaTransactionExposed
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionExposed"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionExposed"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -550,7 +550,7 @@ groups:
           runbook_url: __runbooks__exposed-records.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionUnchecked
-        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUnchecked"}))
+        expr: topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionUnchecked"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -776,7 +776,7 @@ groups:
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionDeliveryUnconfirmed
         expr: |
-          topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,team,namespace,next_step,episode) (
+          topk by(__cluster__,topic,partition) (1, max by(__cluster__,topic,partition,application,team,namespace,next_step,episode) (
             last_over_time(lso_exporter:alert{alertname="KafkaTransactionUndelivered", episode!=""}[12h])
             unless on(__cluster__,id,episode) last_over_time(kafka_alert_settled_info[1d])
             unless on(__cluster__,id) lso_exporter:alert{alertname="KafkaTransactionUndelivered"}
