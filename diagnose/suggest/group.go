@@ -46,7 +46,7 @@ func (s *suggester) groupEntry(g *lag.GroupView) *entry {
 	switch {
 	case len(g.Topics)+len(g.ShareTopics) == 0:
 		e.doubt = "It has never committed. Do not declare it if it stores its offsets outside Kafka."
-	case !learned || g.Familiarity == lag.Learning:
+	case !learned || stillLearning(g):
 		e.doubt = "Its interval is not learned yet. That takes ten minutes of work, or two pauses of a job."
 	default:
 		e.commitInterval = roundUp(usual)
@@ -60,6 +60,23 @@ func (s *suggester) groupEntry(g *lag.GroupView) *entry {
 		e.doubt = strings.TrimSpace("The configuration has an entry of that name. If this is the same application, add the group there. " + e.doubt)
 	}
 	return e
+}
+
+// enoughWork is the time of work after which the manual promises a learned interval.
+const enoughWork = 10 * time.Minute
+
+// stillLearning reports whether an undeclared group has worked too briefly for its interval to be trusted.
+// A lowered groups.still_after makes every group lag.Declared, so only its time of work shows that.
+func stillLearning(g *lag.GroupView) bool {
+	if g.Familiarity != lag.Declared {
+		return g.Familiarity == lag.Learning
+	}
+	for t := range g.AllTopics {
+		if t.WorkedFor >= enoughWork {
+			return false
+		}
+	}
+	return true
 }
 
 const ambiguousName = "Its name is not valid UTF-8, so the pattern can match other names too."

@@ -282,3 +282,15 @@ func TestRoundUp(t *testing.T) {
 		}
 	}
 }
+
+// With a lowered groups.still_after, no group is ever lag.Learning.
+func TestALoweredThresholdStillNeedsTenMinutesOfWork(t *testing.T) {
+	c := mustLoad(t, "groups: {still_after: 50s}")
+	for worked, want := range map[time.Duration]string{80 * time.Second: "\n  # - name: billing\n", 10 * time.Minute: "\n  - name: billing\n"} {
+		g := service("billing")
+		g.Familiarity, g.Topics[0].WorkedFor = lag.Declared, worked
+		if got := suggestFor(c, viewOf(c, []lag.GroupView{g})).YAML; !strings.Contains(got, want) {
+			t.Errorf("after %s of work, want %q in\n%s", worked, want, got)
+		}
+	}
+}
