@@ -13,7 +13,7 @@ var objectiveSources = []source{
 		Meaning: "Time by result: met (the group was within its objective), behind (records that it could have read exceeded the objective), " +
 			"blocked (it was not behind, but records had waited behind an open transaction for longer than the objective's age) or unknown. " +
 			"A sidecar counts for its own partitions.",
-		Sparse: "for a group that is not ephemeral, and has an entry of your own with a limit in alerts.group_lag",
+		Sparse: "for a group that is not ephemeral, and has max_lag or max_lag_offsets in applications, or a limit of your own in alerts.group_lag",
 	}, func(a *objective.Account, add emit) {
 		for _, result := range objective.Results {
 			add(a.Spent[result].Round(time.Millisecond).Seconds(), result.String())

@@ -41,7 +41,7 @@ func objectiveShares(selector func(name string, matchers ...string) string, peri
 func objectiveBars() cog.Builder[dashboard.Panel] {
 	b := bars("Objective", "guides/queries.md#a-monthly-report-on-objectives",
 		"Share of the time range by result, as the mean of the selected groups. The consumer is responsible for behind, and a producer for blocked. "+
-			"What is missing from 100% is time in which no exporter measured the group. Empty unless the group has an entry of your own in alerts.group_lag.",
+			"What is missing from 100% is time in which no exporter measured the group. Empty unless the group has max_lag or max_lag_offsets in applications, or a limit of your own in alerts.group_lag.",
 		fullWidth, unitShare, "avg by (result) "+everInApplication(objectiveShares(of, "$__range")), "{{result}}").Height(statHeight + 1).Decimals(2)
 	colours := [...]string{objective.Met: good, objective.Blocked: worrying, objective.Unknown: unknown, objective.Behind: bad}
 	for _, result := range objective.Results {
