@@ -8,6 +8,7 @@ route:
   receiver: nobody
   routes:
     # Only our alerts, and those of the manual's recipes. The backslashes join the lines into one matcher.
+    # KafkaGroupBothColoursStopped is for a recipe of 0.13.0, which take_turns replaces.
     # Alerts of your own need a line here, or a route of yours.
     - matchers:
         # names: made by go test ./alerting -update
