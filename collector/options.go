@@ -109,6 +109,8 @@ type Options struct {
 	// ACLProbeTopic and ACLProbeGroup are names that need the same ACL as the monitored ones.
 	// They are probed when no topic, or no group, is visible. Default: unused names.
 	ACLProbeTopic, ACLProbeGroup string
+	// RequiredGroups are the names for which a conclusive sweep reports a missing ACL, even if no group has them.
+	RequiredGroups []string
 
 	// Assigned limits sweeps to the groups and partitions of the members that it accepts,
 	// for a sidecar. It must be safe for concurrent use.
@@ -132,7 +134,7 @@ type Options struct {
 	// OnlyGroupTopics limits sweeps to the topics on which the selected groups have had an offset or
 	// an assignment. Unlike a scope, it reads every partition of those topics. It excludes the scopes.
 	OnlyGroupTopics bool
-	// Conclusive adds the requests that let a single sweep prove that the groups of GroupNames have caught up.
+	// Conclusive adds the requests that let a single sweep prove that the selected groups have caught up.
 	// They rule out stale metadata, records that an election has replaced, and an ACL that hides a group.
 	Conclusive bool
 

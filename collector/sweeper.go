@@ -192,7 +192,7 @@ func (s *Sweeper) readClients(ctx context.Context, round *broker.Round, topo *to
 		sample.SeesAllTopics = s.metadata.SeesAll(ctx, round)
 	}
 	if o.Conclusive {
-		committed.ReportDenied(ctx, round.Caller(broker.Required, broker.Groups), round.Any(s.metadata.Source()), o.GroupNames)
+		committed.ReportDenied(ctx, round.Caller(broker.Required, broker.Groups), round.Any(s.metadata.Source()), o.RequiredGroups)
 	}
 	if o.Shard.Partial() {
 		s.metadata.Reindex(s.shard.follow(committed))

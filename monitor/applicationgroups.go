@@ -27,6 +27,25 @@ func possibleGroups(d *config.Declared, application string) []string {
 	return slices.DeleteFunc(literalNames(config.Filter{Include: a.Groups}), func(group string) bool { return d.OfGroup(group).Name != application })
 }
 
+// groupsToDescribe returns the names on which an entry with groups needs the Describe ACL: those that its pattern
+// spells out, and an unused one for each prefix that it leaves open.
+func groupsToDescribe(d *config.Declared, application string) (names, probes []string) {
+	if names = possibleGroups(d, application); len(names) > 0 {
+		return names, nil
+	}
+	const unused = "lso-exporter.unused"
+	applicationOf := applicationOfGroup(d)
+	for _, n := range aclNames(config.Filter{Include: DeclaredApplication(d, application).Groups}) {
+		switch {
+		case n.Prefix:
+			probes = append(probes, n.Text+unused)
+		case applicationOf(n.Text) == application:
+			names = append(names, n.Text)
+		}
+	}
+	return names, probes
+}
+
 // takingTurns returns the applications in which some groups take turns.
 func takingTurns(d *config.Declared, groups []string) (applications []string) {
 	for _, group := range groups {

@@ -92,7 +92,8 @@ func applicationGoals(d *config.Declared, names []string) (goals []catchup.Appli
 		groups := func(view *lag.View) ([]string, bool) {
 			return slices.DeleteFunc(groupNames(view), func(group string) bool { return applicationOf(group) != name }), listsAllGroups(view)
 		}
-		goals = append(goals, catchup.Application{Name: name, TakeTurns: DeclaredApplication(d, name).TakeTurns, Groups: groups})
+		_, probes := groupsToDescribe(d, name)
+		goals = append(goals, catchup.Application{Name: name, TakeTurns: DeclaredApplication(d, name).TakeTurns, Groups: groups, Probes: probes})
 	}
 	return goals
 }
@@ -108,6 +109,12 @@ func (w Wait) options(c config.Config) collector.Options {
 	} else {
 		options.ACLProbeGroup = config.Filter{Include: DeclaredApplication(c.Declared(), w.Declared[0]).Groups}.Example()
 	}
+	required := slices.Clone(w.Groups)
+	for _, application := range w.Declared {
+		names, probes := groupsToDescribe(c.Declared(), application)
+		required = slices.Concat(required, names, probes)
+	}
+	options.RequiredGroups = slices.Compact(slices.Sorted(slices.Values(required)))
 	options.Topics, options.TopicNames, options.OnlyGroupTopics = nil, nil, true
 	options.Conclusive = true
 	options.Disabled, options.CensusPeriod, options.TransactionLog = nil, 0, false

@@ -81,8 +81,9 @@ func TestTurns(t *testing.T) {
 			}
 			green := s.start("billing-green", "orders")
 			time.Sleep(joinedTime)
-			s.waitFor(entry, "--timeout 20s").exits(2, 20*time.Second, undecided, "billing-blue and billing-green have members on orders")
+			s.waitFor(entry, "--timeout 20s").exits(2, 20*time.Second, undecided, "billing-blue and billing-green have members on orders", "--group instead of --application")
 			s.after(10*time.Second, blue.Close)
+			s.waitFor(entry, "--timeout 30s").exits(2, 30*time.Second, "billing-green may be the old release")
 			s.waitFor(entry, "--timeout 30s").exits(1, 30*time.Second, "billing-green has not caught up")
 			s.commitAs(green, 0, 10)
 			s.waitFor(entry, "").exits(0, 0, "billing-green has caught up")
@@ -132,5 +133,55 @@ func TestTurnNeedsEveryGroup(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		wait(s.Site, "--group billing-blue").exits(0, 0)
 		s.waitFor(anyColour, "--timeout 20s").exits(2, 20*time.Second, "Its groups could not all be listed")
+	})
+}
+
+func TestTurnAfterAnOverlap(t *testing.T) {
+	run(t, "either group may be the new one", func(s *site) {
+		s.twoColours()
+		s.start("billing-blue", "orders")
+		green := s.start("billing-green", "orders")
+		time.Sleep(joinedTime)
+		s.after(20*time.Second, green.Close)
+		s.waitFor(colours, "--timeout 1m").exits(2, time.Minute, "billing-blue may be the old release", "--group instead of --application")
+	})
+	// overlap lets green join while blue is behind. Both then catch up, and one of them stops.
+	overlap := func(s *site, stopped string) {
+		s.Produce("orders", 0, 10)
+		s.Commit("billing-blue", "orders", 0, 0)
+		members := map[string]*kgo.Client{"blue": s.start("billing-blue", "orders")}
+		time.Sleep(joinedTime)
+		s.after(10*time.Second, func() {
+			members["green"] = s.start("billing-green", "orders")
+			time.Sleep(joinedTime)
+			s.commitAs(members["blue"], 0, 10)
+			s.commitAs(members["green"], 0, 10)
+			members[stopped].Close()
+		})
+	}
+	run(t, "the group that joined crashes", func(s *site) {
+		overlap(s, "green")
+		s.waitFor(anyColour, "--timeout 1m").exits(2, time.Minute, "billing-green started after billing-blue on orders, but has no members now")
+	})
+	run(t, "the group that joined stays", func(s *site) {
+		overlap(s, "blue")
+		s.waitFor(anyColour, "").exits(0, 10*time.Second+joinedTime, "billing-green has caught up")
+	})
+}
+
+func TestAnOpenPatternNeedsAnACLOnItsPrefix(t *testing.T) {
+	const prefixed = `{name: billing, groups: billing\..*}`
+	memnet.Test(t, func(t *testing.T) {
+		s := harness.NewSecured(t, "Describe --group billing.blue", "Read --topic '*'")
+		for _, group := range []string{"billing.blue", "billing.green"} {
+			s.Connect(kgo.ConsumerGroup(group), kgo.ConsumeTopics("shop.orders"), kgo.Balancers(kgo.RangeBalancer()))
+		}
+		time.Sleep(joinedTime)
+		billing := &site{Site: s.Site}
+		for _, entry := range []string{`{name: billing, groups: billing\..*, take_turns: true}`, prefixed, "{name: billing, groups: .*(blue|green)}"} {
+			billing.waitFor(entry, "--timeout 20s").exits(2, 20*time.Second, "An ACL may hide some of its groups")
+		}
+		s.Grant("Describe --group billing.")
+		billing.waitFor(prefixed, "").exits(0, 0, "billing.blue has caught up", "billing.green has caught up")
 	})
 }

@@ -43,12 +43,14 @@ type Watch struct {
 	topicIDs map[string]lag.TopicID
 	// unfetchable holds the topics without the Read ACL. Few sweeps repeat a denied Fetch.
 	unfetchable map[string]bool
+	// membersRead has the last sweep that showed the members of all groups, for each application that takes turns.
+	membersRead map[string]time.Time
 }
 
 // NewWatch returns a watch that has seen no view. began is the start of the wait.
 func NewWatch(goal Goal, began time.Time) *Watch {
 	return &Watch{
-		goal: goal, began: began, groups: make(map[string]*group),
+		goal: goal, began: began, groups: make(map[string]*group), membersRead: make(map[string]time.Time),
 		partitions: make(map[lag.TopicPartition]*ends), topicIDs: make(map[string]lag.TopicID), unfetchable: make(map[string]bool),
 	}
 }

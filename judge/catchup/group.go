@@ -15,6 +15,7 @@ type group struct {
 	name string
 	// application is the one of the goal that has the group, or empty.
 	application string
+	turn        turn
 	// topics has every topic on which the group was seen with a committed offset or an assignment. A topic stays,
 	// because a rebalance or a failed request can hide it.
 	topics map[string]bool
