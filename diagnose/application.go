@@ -15,6 +15,9 @@ var (
 	producersUnseen   = omission{"not_listed", "no producer of application %s was seen: its transactional_ids match no ID, or this exporter cannot list them"}
 	groupsUnseen      = omission{"not_listed", "no group of application %s is listed: %s"}
 	groupsElsewhere   = omission{"filtered", "application %s may have groups that this exporter does not watch; run the command without --exporter"}
+	groupsFiltered    = omission{"filtered", "the group filter can hide groups of application %s; remove it, or name the groups with --group instead of --application"}
+	blocksFiltered    = omission{"filtered", "the topic filter can hide partitions that application %s blocks; remove it, or use --group and --topic instead of --application"}
+	blocksElsewhere   = omission{"filtered", "application %s may write to partitions that another shard watches; run the command without --exporter"}
 )
 
 // checkApplications reports each selected team, and each part of an application, that was not seen.
@@ -28,6 +31,7 @@ func (r *reporter) checkApplications() {
 	for _, g := range r.selected.groups {
 		seen[g.Application] = true
 	}
+	producers := r.producers()
 	for _, name := range r.Applications {
 		omit := func(o omission, a ...any) {
 			r.omit(o.of("application "+name, append([]any{quote.Name(name)}, a...)...))
@@ -40,12 +44,21 @@ func (r *reporter) checkApplications() {
 		case a.HasProducers:
 			omit(producersUnseen)
 		}
+		switch { // a producer may write to any partition
+		case !slices.Contains(producers, name):
+		case r.view.Coverage.Shard != "":
+			omit(blocksElsewhere)
+		case r.TopicsFiltered:
+			omit(blocksFiltered)
+		}
 		switch {
 		case a == nil || !a.HasGroups:
 		case !seen[name]:
 			omit(groupsUnseen, r.whyNotListed("group", r.GroupsFiltered))
 		case r.mayMissGroupsOf(a):
 			omit(groupsElsewhere)
+		case r.GroupFilter != nil && !sees(r.possibleGroups(name), r.GroupFilter):
+			omit(groupsFiltered)
 		}
 	}
 }
@@ -56,7 +69,15 @@ func (r *reporter) mayMissGroupsOf(a *lag.Application) bool {
 	if c := r.view.Coverage; !c.Scoped && (c.Shard == "" || a.TakeTurns) {
 		return false
 	}
-	return r.PossibleGroups == nil || !sees(r.PossibleGroups(a.Name), r.seesGroup)
+	return !sees(r.possibleGroups(a.Name), r.seesGroup)
+}
+
+// possibleGroups is PossibleGroups, which may be nil.
+func (o Options) possibleGroups(application string) []string {
+	if o.PossibleGroups == nil {
+		return nil
+	}
+	return o.PossibleGroups(application)
 }
 
 // producers returns the selected applications that have transactional producers, or should have. An entry without

@@ -143,3 +143,71 @@ func TestAGroupThatWaitsForItsTurnIsNoProblem(t *testing.T) {
 		s.MustServe("/?application=billing", "idle, turn of")
 	})
 }
+
+func TestAFilterThatCanHideAPartOfAnApplication(t *testing.T) {
+	for filter, want := range map[string]string{
+		"--topics.include=orders|emails": `the topic filter can hide partitions that application billing blocks`,
+		"--groups.include=cg-7":          `the group filter can hide groups of application billing`,
+		"--groups.include=cg-.*":         "",
+	} {
+		memnet.Test(t, func(t *testing.T) {
+			s := harness.NewSite(t, services(t).Cluster, declared, filter, "--collector.txnlog")
+			time.Sleep(11 * time.Minute)
+			for _, r := range []harness.Result{s.Diagnose(declared, filter, "--application=billing"), s.DiagnoseExporter("--application=billing")} {
+				if want == "" {
+					r.MustSay(t, 0, `^HEALTHY`)
+				} else {
+					r.MustSay(t, 2, want)
+				}
+			}
+		})
+	}
+}
+
+func TestNoShardCallsAProducerHealthy(t *testing.T) {
+	const entry = "--applications=[{name: billing, transactional_ids: tx-.*}]"
+	memnet.Test(t, func(t *testing.T) {
+		s := harness.NewSite(t, services(t).Cluster, entry, "--shard.count=2", "--shard.index=0")
+		time.Sleep(11 * time.Minute)
+		s.DiagnoseExporter("--application=billing").MustSay(t, 2, `may write to partitions that another shard watches`)
+	})
+}
+
+func TestAnApplicationNeedsAnACLOnlyOnItsPossibleGroups(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := harness.NewSecured(t, "Describe --group cg-7", "Read --topic '*'", "Describe --transactional-id '*'", "DescribeConfigs --topic '*'")
+		s.Create("input", harness.Everywhere(1))
+		s.Commit("cg-7", "input", 0, 0)
+		for groups, status := range map[string]int{"cg-7": 0, "cg-7|cg-8": 2, "cg-.*": 2} {
+			s.Diagnose("--applications=[{name: billing, groups: "+groups+"}]", "--application=billing").MustSay(t, status)
+		}
+	})
+}
+
+// Aborts show only in the transaction log, which a single diagnosis does not read.
+func TestASingleDiagnosisSaysThatItSeesNoAborts(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := services(t)
+		writer := s.Writer("tx-0")
+		for range 5 {
+			s.Begin(writer, "invoices", 0, 1)
+			s.End(writer, kgo.TryAbort)
+			time.Sleep(10 * time.Second)
+		}
+		for _, selection := range []string{"--application=billing", "--transactional-id=tx-0"} {
+			s.Diagnose(declared, selection).MustSay(t, 0, `^HEALTHY`, `quick aborts and fencing are not read`)
+		}
+	})
+}
+
+func TestTheTurnOfAGroupWithoutMembers(t *testing.T) {
+	const colours = "--applications=[{name: billing, groups: billing-.*, take_turns: true}]"
+	memnet.Test(t, func(t *testing.T) {
+		s := harness.NewUnmonitored(t, nil)
+		s.Create("orders", harness.Everywhere(1))
+		s.Produce("orders", 0, 5)
+		s.Commit("billing-blue", "orders", 0, 0)
+		s.Commit("billing-green", "orders", 0, 5)
+		s.Diagnose(colours, "--group=billing-blue").MustSay(t, 0, `it is the turn of billing-green, which has no members$`)
+	})
+}

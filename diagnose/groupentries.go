@@ -80,6 +80,9 @@ func (r *reporter) addEntries(g *lag.GroupView, t *lag.GroupTopicView, rows []la
 	for _, kind := range Kinds() {
 		if f := byKind[kind]; f != nil && r.worthReporting(f) {
 			r.explainGroup(f)
+			if holder := r.view.Group(f.RelievedBy); f.Kind == KindIdle && holder != nil && holder.Empty() {
+				f.Headline += ", which has no members"
+			}
 			r.report.Groups = append(r.report.Groups, *f)
 		}
 	}

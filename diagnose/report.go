@@ -54,6 +54,8 @@ type Options struct {
 	// TopicsFiltered and GroupsFiltered are set if include or exclude can hide some. They add to the
 	// coverage of the views.
 	TopicsFiltered, GroupsFiltered bool
+	// GroupFilter matches the groups that include and exclude select. Nil matches all.
+	GroupFilter func(group string) bool
 	// ScopeIDs matches the transactional IDs that a scope follows. Nil matches none.
 	ScopeIDs *regexp.Regexp
 	// LikelyFilters holds the expressions to suggest if a filter selects nothing.
@@ -211,6 +213,7 @@ func (w *Watch) reporterWith(o Options) *reporter {
 	o.TopicsFiltered = o.TopicsFiltered || hidesTopics
 	o.GroupsFiltered = o.GroupsFiltered || hidesGroups
 	selected := o.In(w.last)
+	selected.limitDeclared(o.possibleGroups)
 	o.Selection = selected.named
 	return &reporter{Options: o, Watch: w, view: w.last, selected: selected, audited: cmp.Or(auditcheck.WithGroups(w.audit, w.last), w.last.Audit), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),

@@ -39,6 +39,8 @@ type Selected struct {
 	named Selection
 	// declared has those of the applications that have groups.
 	declared map[string]bool
+	// possible has every name that their groups can have, or is nil if that is not known.
+	possible []string
 	// groups are the named groups that the view has.
 	groups []*lag.GroupView
 	// pairs holds the named topics of each named group that reads some.
@@ -137,12 +139,25 @@ func (s Selected) namesGroupOn(group, topic string) bool {
 	return s.NamesGroup(group) && allows(s.pairs[group], topic)
 }
 
+// limitDeclared records the names that the groups of the declared applications can have, if all are known.
+func (s *Selected) limitDeclared(possibleGroups func(application string) []string) {
+	var all []string
+	for application := range s.declared {
+		names := possibleGroups(application)
+		if len(names) == 0 {
+			return
+		}
+		all = append(all, names...)
+	}
+	s.possible = all
+}
+
 // NeededGroups returns the groups on whose data the result depends, or nil if that may be any group.
 func (s Selected) NeededGroups() []string {
-	if len(s.wholeTopics)+len(s.declared) > 0 {
+	if len(s.wholeTopics) > 0 || len(s.declared) > 0 && s.possible == nil {
 		return nil
 	}
-	return s.named.Groups
+	return slices.Concat(s.named.Groups, s.possible)
 }
 
 // NeededTopics returns the topics on whose data the result depends, or nil if that may be any topic.

@@ -29,7 +29,6 @@ type snapshot struct {
 func newReports(c config.Config, kafka *collector.Kafka) *reports {
 	r, o := &reports{}, diagnoseOptions(c, kafka)
 	o.Unending, o.SeenProducers = true, r.producers.has
-	o.PossibleGroups = func(application string) []string { return possibleGroups(c.Declared(), application) }
 	r.watch = diagnose.NewWatch(o)
 	return r
 }
