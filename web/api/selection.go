@@ -55,7 +55,7 @@ func (s Snapshot) selectedIncidents() func(*incident.Incident) bool {
 		const noTopic = "" // a Kafka fault can involve groups alone
 		return onTopic(noTopic) || slices.ContainsFunc(i.Partitions, func(p incident.Partition) bool { return onTopic(p.Topic) }) ||
 			namesProducer(selected, i.TransactionalID, i.Applications()...) || slices.ContainsFunc(i.Alerts, selectsAlert) ||
-			slices.ContainsFunc(i.FailedTopics, onTopic) || slices.ContainsFunc(i.FailedIDs, func(id string) bool { return selected.HasID(id) })
+			slices.ContainsFunc(i.FailedTopics, onTopic) || slices.ContainsFunc(i.FailedIDs, selected.HasID)
 	}
 }
 
