@@ -1,7 +1,6 @@
 package groupstate
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -33,19 +32,14 @@ type rotaGroup struct {
 
 // A turn is what a group has done on a topic, as far as that decides whose turn it is.
 type turn struct {
-	// ran is when the group was last seen to read; zero if it never was.
+	// ran is when the group was last found to read; zero if it never was. The latest one has the turn.
 	ran time.Time
-	// position is the sum of its committed offsets. It decides between groups that were not seen to read,
-	// because the application has got that far.
-	position lag.Offset
+	// changed is when its committed offsets were first read, or last changed.
+	changed time.Time
 	// movedAlone means that the offsets have moved without members, and that the group has had none since.
 	movedAlone bool
 	// relievedBy is lag.GroupTopicView.RelievedBy.
 	relievedBy string
-}
-
-func (t *turn) compare(other *turn) int {
-	return cmp.Or(t.ran.Compare(other.ran), cmp.Compare(t.position, other.position))
 }
 
 // rotas returns the rota of each application among those of some groups.
@@ -75,45 +69,60 @@ func (m *topicCommitsTracker) followTurn(at time.Time, moved, hadMembers bool) {
 	if moved && m.turn.movedAlone || hadMembers && (moved || caughtUp) {
 		m.turn.ran = at
 	}
+	if moved || m.turn.changed.IsZero() {
+		m.turn.changed = at
+	}
 	m.turn.movedAlone = !hadMembers && (moved || m.turn.movedAlone)
 }
 
-// advancePositions updates the group's positions, and returns the topics on which they have changed.
-func (m *groupTracker) advancePositions() (changed []*topicCommitsTracker) {
-	for _, topic := range m.topics {
-		var position lag.Offset
-		for i := range topic.partitions {
-			position += topic.partitions[i].committed
-		}
-		if position != topic.turn.position {
-			topic.turn.position, changed = position, append(changed, topic)
-		}
-	}
-	return changed
-}
-
-// passTurns gives a turn to each group that never has members, such as a Flink job, and has committed beyond all
-// others. Its second checkpoint would come too late for that.
-func passTurns(takingTurns []*classifier, rotas map[string]rota) {
-	changed := make([][]*topicCommitsTracker, len(takingTurns))
-	for i, c := range takingTurns {
-		changed[i] = c.tracked.advancePositions()
-	}
-	for i, c := range takingTurns {
-		for _, topic := range changed[i] {
-			if c.group.ProtocolType == "" && rotas[c.result.Application].leads(topic) {
-				topic.turn.ran = c.sample.Ended
+// passTurns gives turns by committed offsets, where followTurn has too little evidence.
+func passTurns(takingTurns []*classifier, rotas map[string]rota, now time.Time) {
+	var furthest []*topicCommitsTracker // all are found first, so that the order of the groups does not matter
+	for _, c := range takingTurns {
+		for _, topic := range c.tracked.topics {
+			if c.takesTurnByOffsets(topic, rotas[c.result.Application]) {
+				furthest = append(furthest, topic)
 			}
 		}
 	}
+	for _, topic := range furthest {
+		topic.turn.ran = now
+	}
 }
 
-// leads reports whether one group's position on a topic is beyond that of all others.
-func (r rota) leads(own *topicCommitsTracker) bool {
-	return !slices.ContainsFunc(r, func(g rotaGroup) bool {
-		other := g.commitsOn(own.topic)
-		return other != nil && other != own && other.turn.position >= own.turn.position
-	})
+// takesTurnByOffsets reports whether a group's offsets show that it has the turn on a topic. They do in two cases:
+//
+//   - No group was found to read yet, as in a new exporter. The application has got as far as its furthest group.
+//   - A group that never has members, such as a Flink job, has just committed beyond all others. Its second
+//     checkpoint would come too late.
+func (c *classifier) takesTurnByOffsets(topic *topicCommitsTracker, r rota) bool {
+	var others []*topicCommitsTracker
+	for _, g := range r {
+		if other := g.commitsOn(topic.topic); other != nil && other != topic {
+			others = append(others, other)
+		}
+	}
+	hasRun := func(m *topicCommitsTracker) bool { return !m.turn.ran.IsZero() }
+	switch {
+	case len(others) == 0:
+		return false
+	case !hasRun(topic) && !slices.ContainsFunc(others, hasRun):
+		return !slices.ContainsFunc(others, func(other *topicCommitsTracker) bool { return topic.leadOver(other) < 0 })
+	case c.group.ProtocolType == "" && topic.turn.changed.Equal(c.sample.Ended):
+		return !slices.ContainsFunc(others, func(other *topicCommitsTracker) bool { return topic.leadOver(other) <= 0 })
+	}
+	return false
+}
+
+// leadOver returns by how many offsets a group is ahead of another. Only the partitions that both have count,
+// because a sidecar has only some of its own group's.
+func (m *topicCommitsTracker) leadOver(other *topicCommitsTracker) (lead lag.Offset) {
+	for i := range m.partitions {
+		if own, theirs := &m.partitions[i], other.commit(m.partitions[i].partition); own.read != nil && theirs != nil && theirs.read != nil {
+			lead += own.committed - theirs.committed
+		}
+	}
+	return lead
 }
 
 // relieve decides on which topics it is another group's turn. The rota is nil unless the group takes turns.
@@ -136,15 +145,15 @@ func (c *classifier) relieverOn(topic *topicCommitsTracker) string {
 	if !c.result.Empty() {
 		return ""
 	}
-	holder, latest := rotaGroup{}, &topic.turn
+	holder, latest := rotaGroup{}, topic.turn.ran
 	for _, g := range c.rota {
 		other := g.commitsOn(topic.topic)
 		// The death of a group that may be ephemeral is only a ticket, which must not replace a page.
 		if other == nil || g.lifespan > c.tracked.lifespan && !g.seen.HasMembers() {
 			continue
 		}
-		if order := other.turn.compare(latest); order > 0 || order == 0 && g.name < holder.name { // the name only makes it stable
-			holder, latest = g, &other.turn
+		if order := other.turn.ran.Compare(latest); order > 0 || order == 0 && g.name < holder.name { // the name only makes it stable
+			holder, latest = g, other.turn.ran
 		}
 	}
 	// Two jobs without members can run side by side, and then commit one after the other.

@@ -61,7 +61,7 @@ func (t *Tracker) Observe(view *lag.View, s *lag.Sample) {
 		}
 	}
 	rotas := t.rotas(view, takingTurns)
-	passTurns(takingTurns, rotas)
+	passTurns(takingTurns, rotas, s.Ended)
 	for _, c := range takingTurns {
 		c.classify(rotas[c.result.Application])
 	}

@@ -95,6 +95,9 @@ func (t *topic) service(name string, p pace) *group {
 // switchesBack is when an application of colours returns to its first group.
 const switchesBack = fault + 20*minute
 
+// laterFault keeps some failures apart from the others, because ten together are a mass stop.
+const laterFault = fault + 5*minute
+
 // colours has applications whose groups NAME-blue and NAME-green read the topic NAME.
 var colours = map[string]func(w *world, t *topic, blue, green string){
 	"switch": func(w *world, t *topic, blue, green string) {
@@ -143,7 +146,7 @@ var colours = map[string]func(w *world, t *topic, blue, green string){
 	// Green dies. The operator resets blue to the end, and does not start it.
 	"reset": func(w *world, t *topic, blue, green string) {
 		b := t.service(blue, w.lives(0, 5*minute))
-		t.service(green, w.lives(5*minute, fault))
+		t.service(green, w.lives(5*minute, laterFault))
 		w.once(fault+17*minute, func() { b.seekAll(plenty) })
 	},
 	"retired": func(w *world, t *topic, blue, green string) {
@@ -168,7 +171,7 @@ func takingTurns() story {
 	for _, name := range slices.Sorted(maps.Keys(colours)) {
 		declared = append(declared, fmt.Sprintf(`name: %s, team: shop, groups: "%[1]s-(blue|green)", take_turns: true, commit_interval: 10s, max_lag: 2m`, name))
 	}
-	const due = fault + 6*minute
+	const due, laterDue = fault + 6*minute, laterFault + 6*minute
 	return story{
 		length: switchesBack + 20*minute, cluster: promptCluster, settings: []string{entries(declared...)},
 		setup: func(w *world) {
@@ -177,8 +180,8 @@ func takingTurns() story {
 			}
 			// Without take_turns, each group must run, even if it looks renamed.
 			both := w.busy("both", partitions)
-			both.service("both-v1", w.lives(0, fault))
-			both.service("both-v2", w.lives(fault, never))
+			both.service("both-v1", w.lives(0, laterFault))
+			both.service("both-v2", w.lives(laterFault, never))
 			// The application scales to zero once its input has ended.
 			idle := w.topic("idle", partitions).fed(oneIf(func() bool { return w.now < 10*minute }))
 			idle.service("idle-blue", w.lives(0, 5*minute))
@@ -192,14 +195,14 @@ func takingTurns() story {
 			"jobs-green":    pagesOnceAt(due),
 			"absent-blue":   pagesOnceAt(due),
 			"loops-green":   pagesOnceAt(due),
-			"reset-green":   pagesOnceAt(due),
+			"reset-green":   pagesOnceAt(laterDue),
 			"crashes-blue":  pagesOnceAt(due),
-			"both-v1":       allOf(pagesOnceAt(due), ownedBy("both", "")),
+			"both-v1":       allOf(pagesOnceAt(laterDue), ownedBy("both", "")),
 		},
 		paged: dueBy{
 			"dies-green": due + minute, "freezes-green": due + minute, "jobs-green": due + minute, "absent-blue": due + minute,
-			"both-v1": due + minute, "crashes-blue": due + minute, "crashes-green": never,
-			"loops-green": due + minute, "loops-blue": never, "reset-green": due + minute,
+			"both-v1": laterDue + minute, "crashes-blue": due + minute, "crashes-green": never,
+			"loops-green": due + minute, "loops-blue": never, "reset-green": laterDue + minute,
 		},
 	}
 }
