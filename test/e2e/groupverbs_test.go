@@ -90,6 +90,11 @@ func (s *stage) newExporter(_ context.Context, p *scenario.Play, words []string)
 		case "assigned":
 			s.options.Assigned, s.pages.Scoped = func(lag.Member) bool { return true }, true
 			continue
+		case "declared":
+			application, team, _ := strings.Cut(value, "/")
+			s.options.Policy.Applications = []lag.Application{{Name: application, Team: team, HasGroups: true}}
+			s.options.Policy.ApplicationOfGroup = func(string) string { return application }
+			continue
 		case "granularity":
 			s.pages.Granularity = metrics.Granularity(value)
 			continue

@@ -82,6 +82,7 @@ func newStage() *stage {
 //	coordinators                 "loaded" if all of them are; await it after start
 //	exporter OPTION=VALUE…       restarts the exporter with options: period, still-after, look-up-after, census, txnlog, member-lag,
 //	                             applications=default (put it after census and txnlog, which make each ID its own application), read-uncommitted=GROUP, without=readable-lag|time-index|pending-commits
+//	                             declared=APPLICATION/TEAM (it has all groups)
 //	objective OFFSETS AGE        reloads the exporter with that objective for all groups; a restart drops it
 //	join GROUP TOPIC             a member joins a classic group and is assigned partition 0; leave GROUP ends it
 //	joinConsumer GROUP TOPIC     a member joins a group of the consumer protocol; leave ends it

@@ -62,6 +62,7 @@ var rules = map[string]func(*verifier, sample){
 	"kafka_cluster_info": (*verifier).requireValueOne,
 	// The record omits the cluster's configuration, so scenarios assert the findings.
 	"kafka_cluster_audit_info":    (*verifier).requireValueOne,
+	"kafka_application_info":      (*verifier).requireValueOne,
 	"kafka_topic_info":            (*verifier).topicInfo,
 	"kafka_group_partition_state": (*verifier).requireValueOne,
 
