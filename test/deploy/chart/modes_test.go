@@ -12,12 +12,12 @@ import (
 )
 
 func TestWithoutAnExporter(t *testing.T) {
-	const extras = `{dashboard: {enabled: true}, monitor: {kind: ServiceMonitor}, rules: {alertLabels: {team: streams}}}`
+	const extras = `{dashboard: {enabled: true}, monitor: {kind: ServiceMonitor}, rules: {alertLabels: {owner: streams}}}`
 	text := manifests(mustRender(t, standalone, "1.37.3", rulesOnly, extras))
 	if got := strings.ReplaceAll(fmt.Sprint(slices.Sorted(maps.Keys(objects(t, text)))), "/kafka-watch-lso-exporter", ""); got != "[ConfigMap-dashboard ConfigMap-dashboard-groups ConfigMap-dashboard-health ConfigMap-dashboard-transactions PrometheusRule]" {
 		t.Errorf("rules and dashboard only: %s", got)
 	}
-	if alerts, labeled := strings.Count(text, "- alert: "), strings.Count(text, "team: streams"); alerts == 0 || labeled != alerts {
+	if alerts, labeled := strings.Count(text, "- alert: "), strings.Count(text, "owner: streams"); alerts == 0 || labeled != alerts {
 		t.Errorf("%d labels on %d alerts", labeled, alerts)
 	}
 	if files := mustRender(t, standalone, "1.37.3", extras, `{enabled: false, rules: {enabled: true}}`); len(files) > 0 {
