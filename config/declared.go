@@ -73,6 +73,9 @@ func (c Config) Declared() *Declared {
 // Applications returns the entries in their order. The caller must not modify them.
 func (d *Declared) Applications() []Application { return d.applications.all }
 
+// Named returns the entry with a name, or nil.
+func (d *Declared) Named(name string) *Application { return d.applications.byName[name] }
+
 // OfGroup returns the entry that applies to a group, or nil.
 func (d *Declared) OfGroup(group string) *Application {
 	if i := d.applications.groups.Index(group); i >= 0 {
@@ -117,7 +120,7 @@ func (d *Declared) MayReplace(group, other string) bool {
 // transactions.durations that matches the ID's derived name still applies after an entry has renamed the ID.
 func (d *Declared) TransactionDuration(id string) time.Duration {
 	if len(d.applications.all) > 0 { // the name is slow to derive
-		if a := d.applications.byName[d.ApplicationOf(id)]; a != nil {
+		if a := d.Named(d.ApplicationOf(id)); a != nil {
 			return cmp.Or(a.TransactionDuration, d.transactions.Durations.Of(a.Name), d.transactions.listedDuration(id))
 		}
 	}

@@ -9,18 +9,9 @@ import (
 
 // This file finds the groups that a command or a report needs for an application.
 
-// DeclaredApplication returns the entry with a name, or nil.
-func DeclaredApplication(d *config.Declared, name string) *config.Application {
-	all := d.Applications()
-	if i := slices.IndexFunc(all, func(a config.Application) bool { return a.Name == name }); i >= 0 {
-		return &all[i]
-	}
-	return nil
-}
-
 // possibleGroups returns every name that the groups of an entry with groups can have, or nil if they are not a short list.
 func possibleGroups(d *config.Declared, application string) []string {
-	a := DeclaredApplication(d, application)
+	a := d.Named(application)
 	if a == nil { // a view from before a reload can have it
 		return nil
 	}
@@ -35,7 +26,7 @@ func groupsToDescribe(d *config.Declared, application string) (names, probes []s
 	}
 	const unused = "lso-exporter.unused"
 	applicationOf := applicationOfGroup(d)
-	for _, n := range aclNames(config.Filter{Include: DeclaredApplication(d, application).Groups}) {
+	for _, n := range aclNames(config.Filter{Include: d.Named(application).Groups}) {
 		switch {
 		case n.Prefix:
 			probes = append(probes, n.Text+unused)

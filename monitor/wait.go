@@ -93,7 +93,7 @@ func applicationGoals(d *config.Declared, names []string) (goals []catchup.Appli
 			return slices.DeleteFunc(groupNames(view), func(group string) bool { return applicationOf(group) != name }), listsAllGroups(view)
 		}
 		_, probes := groupsToDescribe(d, name)
-		goals = append(goals, catchup.Application{Name: name, TakeTurns: DeclaredApplication(d, name).TakeTurns, Groups: groups, Probes: probes})
+		goals = append(goals, catchup.Application{Name: name, TakeTurns: d.Named(name).TakeTurns, Groups: groups, Probes: probes})
 	}
 	return goals
 }
@@ -107,7 +107,7 @@ func (w Wait) options(c config.Config) collector.Options {
 	if len(options.GroupNames) > 0 {
 		options.ACLProbeGroup = options.GroupNames[0]
 	} else {
-		options.ACLProbeGroup = config.Filter{Include: DeclaredApplication(c.Declared(), w.Declared[0]).Groups}.Example()
+		options.ACLProbeGroup = config.Filter{Include: c.Declared().Named(w.Declared[0]).Groups}.Example()
 	}
 	required := slices.Clone(w.Groups)
 	for _, application := range w.Declared {

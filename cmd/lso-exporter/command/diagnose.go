@@ -106,7 +106,7 @@ func (f *diagnoseFlags) ownConfig(p *cli.Process, settings *config.Flags) (confi
 		return c, err
 	}
 	for _, name := range f.applications {
-		if monitor.DeclaredApplication(c.Declared(), name) == nil {
+		if c.Declared().Named(name) == nil {
 			return c, undeclared(name, "add --exporter=HOST:PORT to ask a running exporter")
 		}
 	}

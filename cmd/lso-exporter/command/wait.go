@@ -68,7 +68,7 @@ func waitCommand(app *kingpin.Application, p *cli.Process) {
 // checkAwaitable requires an entry with groups for each application.
 func checkAwaitable(c config.Config, applications []string) error {
 	for _, name := range applications {
-		switch a := monitor.DeclaredApplication(c.Declared(), name); {
+		switch a := c.Declared().Named(name); {
 		case a == nil:
 			return undeclared(name, "use --group")
 		case a.Groups == nil:
