@@ -76,22 +76,6 @@ func ownedBy(application, team string) wanted {
 // pagesOnceAt wants one page that stays, at a time that the manual computes.
 func pagesOnceAt(at time.Duration) wanted { return onePage(at, at+2*latency) }
 
-// service starts a group with a member in each pod. It begins at the end of the topic.
-func (t *topic) service(name string, p pace) *group {
-	g, begun := t.groupNamed(name), false
-	t.each(func() {
-		n := p()
-		g.attendInPods(n != gone)
-		if n != gone && !begun {
-			begun = true
-			copy(g.at, t.end)
-		} else if n > 0 {
-			g.read(n)
-		}
-	})
-	return g
-}
-
 // switchesBack is when an application of colours returns to its first group.
 const switchesBack = fault + 20*minute
 

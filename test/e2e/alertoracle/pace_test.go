@@ -41,11 +41,16 @@ func (w *world) crashing(backoff time.Duration) pace {
 }
 
 // consumer starts a group that begins at the end of the topic.
-func (t *topic) consumer(name string, p pace) *group {
+func (t *topic) consumer(name string, p pace) *group { return t.paced(name, p, (*group).attend) }
+
+// service is consumer with a member in each pod.
+func (t *topic) service(name string, p pace) *group { return t.paced(name, p, (*group).attendInPods) }
+
+func (t *topic) paced(name string, p pace, attend func(g *group, present bool)) *group {
 	g, begun := t.groupNamed(name), false
 	t.each(func() {
 		n := p()
-		g.attend(n != gone)
+		attend(g, n != gone)
 		if n != gone && !begun {
 			begun = true
 			copy(g.at, t.end)
