@@ -98,8 +98,8 @@ func (t *Transaction) owner() string {
 }
 
 // remedyIfTwoPhase adds a step that only a two-phase sink needs.
-func (t *transactionDraft) remedyIfTwoPhase(step string) {
-	if advice.MayBeTwoPhase(t.TransactionalID) {
+func (r *reporter) remedyIfTwoPhase(t *transactionDraft, step string) {
+	if advice.MayBeTwoPhase(r.view, t.TransactionalID) {
 		t.remedy("%s", step)
 	}
 }
@@ -113,11 +113,11 @@ func (r *reporter) explainOngoing(t *transactionDraft) {
 		t.meaning("The transaction is open and within its timeout. The coordinator aborts it after %s. "+impact, clock(*t.Deadline))
 	default:
 		t.meaning("The transaction reached its deadline at %s. A working coordinator aborts it within seconds.", clock(*t.Deadline))
-		t.remedyIfTwoPhase(advice.RestoreTooLate)
+		r.remedyIfTwoPhase(t, advice.RestoreTooLate)
 		return
 	}
 	r.adviseOnOwner(t)
-	t.remedyIfTwoPhase(advice.RestoreFirst)
+	r.remedyIfTwoPhase(t, advice.RestoreFirst)
 	if t.mayHoldCommitted {
 		return
 	}
@@ -145,7 +145,7 @@ func (r *reporter) explainOverdue(t *transactionDraft) {
 		fix = "Bring " + stateTopic + " back to min.insync.replicas and check the coordinator's log."
 		t.meaning("Under-replicated: %s.", enumerate(weak))
 	}
-	t.remedyIfTwoPhase(advice.RestoreTooLate)
+	r.remedyIfTwoPhase(t, advice.RestoreTooLate)
 	if !t.mayHoldCommitted { // otherwise warnOfCommitted prints the command
 		t.remedy("Save the records first. After the abort, restore --include unknown can produce them again:\n%s", r.saveCommand(t.Transaction))
 	}

@@ -75,7 +75,7 @@ func (r *reporter) addPartition(t *transactionDraft, topic string, p *lag.Partit
 		t.OutcomeReason = cmp.Or(r.evidence[b].Reason, lag.OutcomeNotRead)
 	}
 	if unidentified := b.Verdict == lag.Unknown && t.Deadline == nil; unidentified {
-		t.sinkStep = cmp.Or(t.sinkStep, advice.IfUnidentified(b.TransactionalID, new(r.evidence[b])))
+		t.sinkStep = cmp.Or(t.sinkStep, advice.IfUnidentified(r.view, b.TransactionalID, new(r.evidence[b])))
 	}
 
 	held := newHeldPartition(topic, p)

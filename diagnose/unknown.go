@@ -23,7 +23,7 @@ func (r *reporter) explainUnknown(t *transactionDraft) {
 	t.meaning("%s", e.meaning)
 	if t.Deadline != nil {
 		t.meaning("This is the oldest ongoing transaction in the partition, and its coordinator aborts it after %s. An older, hanging transaction cannot be ruled out.", clock(*t.Deadline))
-		t.remedyIfTwoPhase(advice.RestoreFirst)
+		r.remedyIfTwoPhase(t, advice.RestoreFirst)
 	}
 	if t.mayHoldCommitted {
 		t.nameCoveredElsewhere()

@@ -20,7 +20,7 @@
 //	readable     whether a lag holds a record that a group can read, and how old that is
 //	verdict      the transaction that holds an LSO, and its verdict
 //	producer     that transaction's application, its usual duration and its timeouts
-//	coordinator  the transaction log, and the listings of transactional IDs
+//	coordinator  the transaction log, the listings of transactional IDs, and which IDs commit input offsets
 //	share        the positions of share groups
 //	grouplag     the LSO lag and the HWM lag
 //	activity     when a group had members, and when it committed

@@ -25,6 +25,8 @@ type TransactionRecord struct {
 	Partitions int
 	// AbortedOn has the topics of a PrepareAbort record, and is nil otherwise.
 	AbortedOn []string
+	// CommitsOffsets marks a PrepareCommit record that includes a partition of __consumer_offsets.
+	CommitsOffsets bool
 }
 
 // TransactionResult is how a transaction ended.
@@ -130,6 +132,8 @@ type PastLog struct {
 	State PastLogState
 	// TimedOut has the last timeout of some applications. Each appears in exactly one view.
 	TimedOut []EndedTransaction
+	// CommittedOffsets has the transactional IDs that have committed input offsets. Read it with View.OffsetUseOf.
+	CommittedOffsets map[string]bool
 	// PendingTopics have aborted transactions that are still being examined.
 	PendingTopics []string
 	// Shortfall says what the exporter could not read or examine, or is empty.

@@ -46,6 +46,9 @@ type View struct {
 	// PastLog covers the hour before the first view. A sweep leaves it empty, and the exporter sets it.
 	PastLog PastLog
 
+	// OffsetUses has what the sweeps have shown, by transactional ID. Read it with OffsetUseOf.
+	OffsetUses map[string]OffsetUse
+
 	// Fetched holds the ends of transactions that a Fetch has shown in this sweep. It covers only
 	// producers whose transactions seem to fail. Durations are lower bounds.
 	Fetched []EndedTransaction

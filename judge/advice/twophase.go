@@ -25,12 +25,15 @@ const (
 var streamsID = regexp.MustCompile(`-(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-\d+|\d+_\d+)$`)
 
 // MayBeTwoPhase reports whether a transactional ID, which may be empty, can belong to a two-phase
-// sink. Only Kafka Streams is ruled out. Streams processes its input again after an abort.
-func MayBeTwoPhase(transactionalID string) bool { return !streamsID.MatchString(transactionalID) }
+// sink. Kafka Streams is ruled out, and so is an ID that has had input offsets in a transaction. Both process
+// their input again after an abort. A two-phase sink keeps its offsets in its checkpoint.
+func MayBeTwoPhase(view *lag.View, transactionalID string) bool {
+	return view.OffsetUseOf(transactionalID) == lag.NoOffsetsSeen && !streamsID.MatchString(transactionalID)
+}
 
 // IfTwoPhase returns a step for a two-phase sink, or "" if the producer cannot be such a sink.
-func IfTwoPhase(transactionalID, step string) string {
-	if MayBeTwoPhase(transactionalID) {
+func IfTwoPhase(view *lag.View, transactionalID, step string) string {
+	if MayBeTwoPhase(view, transactionalID) {
 		return step
 	}
 	return ""
@@ -39,9 +42,9 @@ func IfTwoPhase(transactionalID, step string) string {
 // IfUnidentified returns the step for a transaction that has neither a verdict nor a deadline, or "" if it
 // needs none. Such a transaction may be live and about to time out, unless the evidence proves that it has
 // ended. The evidence may be nil.
-func IfUnidentified(transactionalID string, e *lag.Evidence) string {
+func IfUnidentified(view *lag.View, transactionalID string, e *lag.Evidence) string {
 	if e != nil && e.Summary() != lag.OutcomeUnknown {
 		return ""
 	}
-	return IfTwoPhase(transactionalID, restoreNow)
+	return IfTwoPhase(view, transactionalID, restoreNow)
 }

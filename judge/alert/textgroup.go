@@ -237,7 +237,7 @@ func (w *writer) addDeadline(t *Text, g *lag.GroupView, c *condition.Condition) 
 		w.warnOfLaterTransaction(t, g)
 		return w.addRetention(t, c)
 	}
-	t.Step = sentences(advice.IfTwoPhase(own.Cause.TransactionalID, advice.RestoreFirst), t.Step)
+	t.Step = sentences(advice.IfTwoPhase(w.view, own.Cause.TransactionalID, advice.RestoreFirst), t.Step)
 	if timeout := w.addTimeout(t, own); timeout != "" {
 		return ", and an open transaction " + timeout
 	}

@@ -136,7 +136,7 @@ func (w *writer) warnOfLaterTransaction(t *Text, g *lag.GroupView) {
 		if stall.likeness != identity.Equal || !stall.Holds() {
 			continue
 		}
-		if stall.Cause.Verdict == lag.OngoingTransaction && advice.MayBeTwoPhase(stall.Cause.TransactionalID) {
+		if stall.Cause.Verdict == lag.OngoingTransaction && advice.MayBeTwoPhase(w.view, stall.Cause.TransactionalID) {
 			t.Step = sentences("It has an open transaction.", advice.RestoreFirst, t.Step)
 			t.relate(stall.Condition)
 			return

@@ -79,7 +79,7 @@ func (w *writer) sinkStep(c *condition.Condition) string {
 	if b := w.blocker(c.Subject); b != nil {
 		evidence = b.Evidence
 	}
-	return advice.IfUnidentified(c.Cause.TransactionalID, evidence)
+	return advice.IfUnidentified(w.view, c.Cause.TransactionalID, evidence)
 }
 
 // addSinkStep puts sinkStep first. It does so even during a Kafka fault, because the timeout keeps running.
@@ -109,14 +109,14 @@ func (w *writer) writeStall(t *Text, c *condition.Condition) {
 		w.writeNearTimeout(t, c)
 	default:
 		t.Title = "An open transaction" + of(c.Cause) + " blocks " + place(c.Subject)
-		t.Step = checkProducer(c.Cause)
+		t.Step = w.checkProducer(c.Cause)
 	}
 	w.warnOfCommitted(t, c)
 }
 
 func (w *writer) writeNearTimeout(t *Text, c *condition.Condition) {
 	t.Title = "A transaction" + of(c.Cause) + " " + w.timesOut(c.Cause) + ", and blocks " + place(c.Subject)
-	t.Step = checkProducer(c.Cause)
+	t.Step = w.checkProducer(c.Cause)
 	t.Deadline = c.Cause.Deadline
 	// Each partition has its own title, so Alertmanager's CommonAnnotations have only the description.
 	t.Detail = sentences("The transaction's deadline is "+t.Deadline.UTC().Format(dateAndTime)+".", t.Detail)
@@ -137,13 +137,13 @@ func (w *writer) markerStep(c *condition.Condition) string {
 const reportSaves = "The report has the command."
 
 // checkProducer returns the first step for an open transaction.
-func checkProducer(cause condition.Cause) string {
-	return sentences("Check whether its producer still works.", advice.IfTwoPhase(cause.TransactionalID, advice.RestoreFirst))
+func (w *writer) checkProducer(cause condition.Cause) string {
+	return sentences("Check whether its producer still works.", advice.IfTwoPhase(w.view, cause.TransactionalID, advice.RestoreFirst))
 }
 
 func (w *writer) writeOverdue(t *Text, c *condition.Condition) {
 	t.Title += ofApplication(c.Cause)
-	t.Step = sentences(advice.IfTwoPhase(c.Cause.TransactionalID, t.Step), "Check the replicas of __transaction_state and the coordinator's log.")
+	t.Step = sentences(advice.IfTwoPhase(w.view, c.Cause.TransactionalID, t.Step), "Check the replicas of __transaction_state and the coordinator's log.")
 }
 
 // endsCommitted reports whether the transaction that holds a partition will also end the records of a committed

@@ -87,7 +87,7 @@ func (m lastTimeouts) find(s *evaluation) {
 		if id := m[name].transactionalID; id != "" {
 			c.Detail = "Transactional ID " + labelText(id) + " timed out after " + text.Duration(m[name].timeout) + "."
 		}
-		if advice.MayBeTwoPhase(m[name].transactionalID) {
+		if advice.MayBeTwoPhase(s.View, m[name].transactionalID) {
 			c.hint(checkOutput)
 		}
 		s.add(c)

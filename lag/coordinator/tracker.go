@@ -13,6 +13,7 @@ type Tracker struct {
 	census    censusTracker
 	prepared  logTracker
 	takeovers takeoverTracker
+	offsets   offsetTracker
 }
 
 // New returns a tracker without state.
@@ -20,11 +21,13 @@ func New() *Tracker {
 	return &Tracker{
 		prepared:  make(logTracker),
 		takeovers: takeoverTracker{inUse: make(map[string]time.Time), initialized: make(map[string]time.Time)},
+		offsets:   offsetTracker{seen: make(map[string]time.Time), uses: make(map[string]lag.OffsetUse)},
 	}
 }
 
-// Observe fills in the view's transactional IDs and its transaction log.
+// Observe fills in the view's transactional IDs, their use of offsets, and its transaction log.
 func (t *Tracker) Observe(view *lag.View, s *lag.Sample) {
 	t.observeCensus(view, s.Census)
 	t.observeLog(view, s.TransactionRecords)
+	t.offsets.observe(view, s)
 }

@@ -22,7 +22,7 @@ const (
 )
 
 // findings is what one partition of the transaction log shows. It takes the records newest first, so its
-// size depends only on the number of aborts.
+// size depends only on the number of aborts, and on a limited number of IDs.
 type findings struct {
 	Options
 	since time.Time
@@ -32,6 +32,8 @@ type findings struct {
 	// completed has the timeouts whose PrepareAbort record, which names the topics, comes next. It is keyed
 	// by transactional ID.
 	completed map[string]lag.EndedTransaction
+	// committedOffsets has the transactional IDs that have committed input offsets.
+	committedOffsets map[string]bool
 	// longest has the longest aborted transaction of each partition.
 	longest map[logread.TopicPartition]time.Duration
 	// uncleared has the number of commits that the oldest abort of each writer still lacks.
@@ -52,7 +54,7 @@ type writer struct {
 func newFindings(o Options, since time.Time) *findings {
 	return &findings{
 		Options: o, since: since, timedOut: make(map[string]lag.EndedTransaction), completed: make(map[string]lag.EndedTransaction),
-		longest: make(map[logread.TopicPartition]time.Duration), uncleared: make(map[writer]int),
+		longest: make(map[logread.TopicPartition]time.Duration), uncleared: make(map[writer]int), committedOffsets: make(map[string]bool),
 	}
 }
 
@@ -61,7 +63,8 @@ func (f *findings) add(t evidence.Transition) (more bool) {
 	f.oldest = t.Appended
 	inPeriod := !t.Appended.Before(f.since)
 	switch {
-	case t.State == kmsg.TransactionStatePrepareCommit && len(f.uncleared) > 0:
+	case t.State == kmsg.TransactionStatePrepareCommit:
+		f.addOffsets(t)
 		f.addCommit(t)
 	case t.State == kmsg.TransactionStateCompleteAbort && inPeriod:
 		f.noteTimeout(t)
@@ -72,7 +75,18 @@ func (f *findings) add(t evidence.Transition) (more bool) {
 	return inPeriod || len(f.uncleared) > 0 && f.since.Sub(t.Appended) < leadIn
 }
 
+func (f *findings) addOffsets(t evidence.Transition) {
+	for _, topic := range t.Topics {
+		if topic.Topic == outage.OffsetsTopic && len(f.committedOffsets) < lag.MaxOffsetUses {
+			f.committedOffsets[t.TransactionalID] = true
+		}
+	}
+}
+
 func (f *findings) addCommit(t evidence.Transition) {
+	if len(f.uncleared) == 0 {
+		return
+	}
 	if f.since.Sub(t.Appended) >= leadIn {
 		return // its marker is too old to date an election
 	}

@@ -170,3 +170,26 @@ func TestAPartitionThatKeepsFailingIsGivenUp(t *testing.T) {
 		s.mustHave(nil, "for only the last 0 s", "__transaction_state-0 has no leader")
 	})
 }
+
+func TestTheViewsKeepTheIDsThatCommittedOffsets(t *testing.T) {
+	harness.InDirectory(t, func(t *testing.T) {
+		s := newStart(t, unchanged)
+		for id, ending := range map[string]kgo.TransactionEndTry{"committed": kgo.TryCommit, "aborted": kgo.TryAbort} {
+			writer := s.Writer(id)
+			s.Begin(writer, "orders", 0, 1)
+			producer, epoch, err := writer.ProducerID(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			add := kmsg.AddOffsetsToTxnRequest{TransactionalID: id, ProducerID: producer, ProducerEpoch: epoch, Group: "billing"}
+			if resp, err := add.RequestWith(t.Context(), writer); err != nil || resp.ErrorCode != 0 {
+				t.Fatal(resp, err)
+			}
+			s.End(writer, ending)
+		}
+		s.sweep(5 * time.Minute)
+		if ids := s.last.CommittedOffsets; len(ids) != 1 || !ids["committed"] {
+			t.Errorf("the last view has %v", ids)
+		}
+	})
+}

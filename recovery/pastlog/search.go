@@ -49,6 +49,9 @@ type search struct {
 	// unexamined has the cause for each partition that was given up.
 	unexamined map[logread.TopicPartition]error
 
+	// committedOffsets is lag.PastLog.CommittedOffsets. Views share it, so a change replaces it.
+	committedOffsets map[string]bool
+
 	// The next view gets these.
 	timedOut  map[string]lag.EndedTransaction // by application
 	elections []Election
@@ -90,6 +93,9 @@ func (s *search) since() time.Time { return s.began.Add(-period) }
 // observe schedules the partitions of the transaction log that a view's sweep has read to their end.
 func (s *search) observe(view *lag.View) {
 	s.now = view.Ended
+	if s.now.Sub(s.began) > lag.OffsetUseLasts {
+		s.committedOffsets = nil
+	}
 	for n, unread := range view.LogCoverage.Unread {
 		if a, remains := s.logs[int32(n)]; remains && a == nil && !unread {
 			s.logs[int32(n)] = &attempt{}
@@ -119,6 +125,7 @@ func (s *search) share() logread.Budget { return s.budget / logread.Budget(len(s
 // addLog applies a read of one partition of the transaction log. What a failed read has found counts too.
 func (s *search) addLog(partition int32, f *findings) {
 	s.budget -= f.bytes
+	s.addCommittedOffsets(f.committedOffsets)
 	for _, e := range f.timedOut {
 		if e.Logged.After(s.timedOut[e.Application].Logged) {
 			s.timedOut[e.Application] = e
@@ -137,6 +144,18 @@ func (s *search) addLog(partition int32, f *findings) {
 	if oldest := cmp.Or(f.oldest, s.began); f.err != nil && oldest.After(s.complete) {
 		s.complete, s.cut = oldest, f.err
 	}
+}
+
+// addCommittedOffsets adds as many IDs as the limit allows.
+func (s *search) addCommittedOffsets(ids map[string]bool) {
+	all := make(map[string]bool)
+	maps.Copy(all, s.committedOffsets)
+	for _, id := range slices.Sorted(maps.Keys(ids)) {
+		if len(all) < lag.MaxOffsetUses {
+			all[id] = true
+		}
+	}
+	s.committedOffsets = all
 }
 
 // addElections applies a search for the elections of one partition.
@@ -168,6 +187,7 @@ func (s *search) report(o Options) (past lag.PastLog, elections []Election) {
 	for tp := range s.aborted {
 		topics[tp.Topic] = true
 	}
+	past.CommittedOffsets = s.committedOffsets
 	past.PendingTopics = slices.Sorted(maps.Keys(topics))
 	for _, application := range slices.Sorted(maps.Keys(s.timedOut)) {
 		past.TimedOut = append(past.TimedOut, s.timedOut[application])

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -34,6 +35,7 @@ func parseRecord(r logRecord) (record lag.TransactionRecord, topics []string, er
 	if record.State == lag.PrepareAbort {
 		record.AbortedOn = topics
 	}
+	record.CommitsOffsets = record.State == lag.PrepareCommit && slices.Contains(topics, kafka.ConsumerOffsetsTopic)
 	return record, topics, nil
 }
 
