@@ -9,7 +9,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/web/incident"
 )
 
-// maxLoggedAlerts is how many alerts one sweep logs. One outage can make thousands due, and each has a line
+// maxLoggedAlerts is how many alerts one sweep logs, and how many stops without an alert. One outage can make thousands due, and each has a line
 // of its own, and often another for its incident.
 const maxLoggedAlerts = 500
 
@@ -22,10 +22,22 @@ func logIncidents(logger zerolog.Logger, changes incident.Changes) {
 	for _, a := range logged {
 		hasLoggedAlert[a.Incident] = true
 	}
+	hasChangedAlert := make(map[int]bool)
+	for _, a := range alerts {
+		hasChangedAlert[a.Incident] = true
+	}
+	stops := 0
 	for _, i := range changes.Incidents {
-		if !i.OfAlerts() || hasLoggedAlert[i.ID] {
+		byStop := i.OfAlerts() && !hasChangedAlert[i.ID]
+		if byStop {
+			stops++
+		}
+		if !i.OfAlerts() || hasLoggedAlert[i.ID] || byStop && stops <= maxLoggedAlerts {
 			logIncident(logger.With().Int("incident", i.ID).Logger(), i)
 		}
+	}
+	if stops > maxLoggedAlerts {
+		logger.Warn().Int("stops", stops-maxLoggedAlerts).Msg("further stops began or ended; see /api/v1/incidents")
 	}
 	for _, a := range logged {
 		logAlert(logger, a)
@@ -50,7 +62,7 @@ func logIncident(logger zerolog.Logger, i incident.Incident) {
 	}
 	var line zerolog.Logger
 	if i.OfAlerts() {
-		line = withSubject(logger.With().Str("alert", i.Alert), i.Alerts[0]).Time("start", i.Start).Logger()
+		line = withSubject(withOptional(logger.With(), "alert", i.Alert), i.Subject()).Time("start", i.Start).Logger()
 	} else {
 		line = withCause(logger.With(), i).Logger()
 	}

@@ -59,7 +59,8 @@ func TestAPagedStopIsInTheHistory(t *testing.T) {
 				for _, message := range []string{"incident started", "alert due", "alert ended", "incident ended"} {
 					line := r.Log.Await(t, message)
 					start, _ := time.Parse(time.RFC3339, fmt.Sprint(line["start"]))
-					if line["group"] != "mailer" || line["alert"] != "KafkaGroupStopped" || start.Sub(i.Start).Abs() > time.Second {
+					namesAlert := line["alert"] == "KafkaGroupStopped" || message == "incident started" // the stop precedes its alert
+					if line["group"] != "mailer" || !namesAlert || start.Sub(i.Start).Abs() > time.Second {
 						t.Errorf("%v, want the start %v", line, i.Start)
 					}
 				}

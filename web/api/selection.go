@@ -48,13 +48,16 @@ func (s Snapshot) selectedIncidents() func(*incident.Incident) bool {
 	selectsAlert := func(a incident.Alert) bool {
 		return selected.HasGroupOn(a.Group, a.Topic) || namesProducer(selected, a.TransactionalID, a.Application)
 	}
+	selectsStop := func(s incident.Stop) bool {
+		return selected.HasGroupOn(s.Group, s.Topic) || selected.HasApplication(s.Application)
+	}
 	return func(i *incident.Incident) bool {
 		onTopic := func(topic string) bool {
 			return selected.HasWholeTopic(topic) || slices.ContainsFunc(groupsOf(i), func(group string) bool { return selected.HasGroupOn(group, topic) })
 		}
 		const noTopic = "" // a Kafka fault can involve groups alone
 		return onTopic(noTopic) || slices.ContainsFunc(i.Partitions, func(p incident.Partition) bool { return onTopic(p.Topic) }) ||
-			namesProducer(selected, i.TransactionalID, i.Applications()...) || slices.ContainsFunc(i.Alerts, selectsAlert) ||
+			namesProducer(selected, i.TransactionalID, i.Applications()...) || slices.ContainsFunc(i.Alerts, selectsAlert) || slices.ContainsFunc(i.Stops, selectsStop) ||
 			slices.ContainsFunc(i.FailedTopics, onTopic) || slices.ContainsFunc(i.FailedIDs, selected.HasID)
 	}
 }

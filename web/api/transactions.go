@@ -88,8 +88,9 @@ func (q Query) findsIncident(i *incident.Incident) bool {
 	findsAlert := func(a incident.Alert) bool {
 		return q.finds(a.Name, a.Severity, a.Group, partitionName(a.Topic, a.Partition), a.Application, a.TransactionalID)
 	}
+	findsStop := func(s incident.Stop) bool { return q.finds(s.Group, s.Topic, s.Application, lag.StateStopped.String()) }
 	return q.finds(i.TransactionalID, string(i.Verdict)) || q.finds(groupsOf(i)...) || q.finds(i.FailedIDs...) || q.finds(i.FailedTopics...) ||
-		slices.ContainsFunc(i.Partitions, findsPartition) || slices.ContainsFunc(i.Alerts, findsAlert)
+		slices.ContainsFunc(i.Partitions, findsPartition) || slices.ContainsFunc(i.Alerts, findsAlert) || slices.ContainsFunc(i.Stops, findsStop)
 }
 
 // groupsOf returns the groups that an incident involves, apart from those of its alerts.

@@ -55,10 +55,15 @@ func PagesFirst[A interface{ IsPage() bool }](alerts []A) []A {
 }
 
 func newAlert(a *alert.Alert, now time.Time) Alert {
-	out := Alert{
-		Name: a.Name, Severity: a.Severity(), Summary: a.Title, page: a.Critical(),
-		Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects), Team: a.Team, Start: a.Since, Due: now,
-	}
+	out := subjectOf(a)
+	out.Name, out.Severity, out.Summary, out.page = a.Name, a.Severity(), a.Title, a.Critical()
+	out.Start, out.Due = a.Since, now
+	return out
+}
+
+// subjectOf returns an Alert that has only a subject.
+func subjectOf(a *alert.Alert) Alert {
+	out := Alert{Group: a.Group, Topic: a.Topic, Application: a.Application(), Affects: string(a.Affects), Team: a.Team}
 	out.Partition, out.Broker = a.Numbers()
 	if a.Transaction != nil {
 		out.TransactionalID = a.Transaction.TransactionalID
@@ -100,13 +105,12 @@ func (d *dueAlert) incident() *Incident { return d.entries[len(d.entries)-1].Inc
 
 // observeAlerts enters the alerts that have become due into their incidents, and ends those that are not
 // due any more. It runs after the view's other incidents are known.
-func (h *History) observeAlerts(result judge.Result, changes *Changes) {
-	due, before := dueIn(result.Alerts), h.due
+func (h *History) observeAlerts(result judge.Result, homes *homes, changes *Changes) {
+	due, before := dueIn(result.Alerts), maps.Clone(h.due)
 	if len(due)+len(before) == 0 {
 		return
 	}
-	h.due = make(map[alert.Key]*dueAlert, len(due))
-	homes, titled := homes{History: h, view: result.View}, make(map[*Incident]bool)
+	titled := make(map[*Incident]bool)
 	for n := range due {
 		a := &due[n]
 		d := before[a.Key]
@@ -130,7 +134,6 @@ func (h *History) observeAlerts(result judge.Result, changes *Changes) {
 		}
 	}
 	h.endAlerts(before, result, changes)
-	h.settleOwn(homes.begun, changes)
 }
 
 // enter adds a due alert to an incident.
@@ -174,6 +177,7 @@ func (h *History) endAlerts(missing map[alert.Key]*dueAlert, result judge.Result
 	end := func(key alert.Key, ending Ending) {
 		d := missing[key]
 		delete(missing, key)
+		delete(h.due, key)
 		d.End = result.View.Ended
 		if !d.occurred.IsZero() {
 			d.End = lag.Later(d.occurred, d.Start)
@@ -200,7 +204,6 @@ func (h *History) endAlerts(missing map[alert.Key]*dueAlert, result judge.Result
 		}
 	}
 	if !result.Alerts.Current {
-		maps.Copy(h.due, missing)
 		return
 	}
 	for key := range missing {

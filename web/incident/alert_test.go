@@ -87,6 +87,14 @@ func TestAlertsOnOneProblemAreOneIncident(t *testing.T) {
 			[][]alert.Alert{{stop}, {recovered(stop)}, {}, {nextStop}},
 			"12-: GroupStopped(orders 12-)\n2-11 group_recovered: GroupStopped(orders 2-11)",
 		},
+		"a stop follows the timeouts of its application": {
+			[][]alert.Alert{{timeout(8)}, {dueOn(condition.Stopped, on("sink-source", "orders"), 9), timeout(8)}},
+			"8-: TransactionTimedOut( 8-) GroupStopped(orders 9-)",
+		},
+		"a similar name, whose failures began much later": {
+			[][]alert.Alert{{dueOn(condition.Stopped, on("sink-source", "orders"), 2), timeout(8)}},
+			"8-: TransactionTimedOut( 8-)\n2-: GroupStopped(orders 2-)",
+		},
 		"a reload turns it off": {[][]alert.Alert{{stop}, {turnedOff}}, "2-11 alert_ended: GroupStopped(orders 2-11)"},
 		"an event ends with its last occurrence": {
 			[][]alert.Alert{{timeout(8)}, {timeout(11)}, {timeout(11)}, {}},

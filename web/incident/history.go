@@ -1,6 +1,6 @@
 // Package incident keeps a bounded, in-memory history of abnormal stalls, Kafka faults, skipped records,
-// removed committed offsets, and every alert that was due. An alert joins the incident of its cause. Alerts
-// whose cause is no incident form incidents of their own.
+// removed committed offsets, stopped groups, and every alert that was due. An alert or a stop joins the incident
+// of its cause. Those whose cause is no incident form incidents of their own.
 package incident
 
 import (
@@ -36,7 +36,9 @@ const (
 	RecordsSkipped Ending = "records_skipped"
 	// OffsetsRemoved: the incident is no stall, but committed offsets that expired or were deleted.
 	OffsetsRemoved Ending = "offsets_removed"
-	// GroupRecovered: the incident consists of alerts, and the last ended because its group works again.
+	// Merged: the incident was a stop that has turned out to belong to another incident. Only the log has it.
+	Merged Ending = "merged"
+	// GroupRecovered: the incident consists of alerts or stops, and the last ended because its group works again.
 	GroupRecovered Ending = "group_recovered"
 	// AlertEnded: the incident consists of alerts, and nothing shows that the last ended by a recovery.
 	AlertEnded Ending = "alert_ended"
@@ -49,8 +51,10 @@ type Partition struct {
 }
 
 // Incident is one transaction that held partitions for abnormally long, a Kafka fault, what one group
-// skipped or lost on a topic, or the alerts on some other problem.
+// skipped or lost on a topic, or the alerts and stops of some other problem.
 type Incident struct {
+	// ID rises with each incident, and is at least the time of its first view in microseconds. So no later
+	// process reuses it, and it fits a JSON number.
 	ID              int         `json:"id"`
 	Start           time.Time   `json:"start"`
 	End             time.Time   `json:"end,omitzero"`
@@ -74,12 +78,14 @@ type Incident struct {
 	// OmittedAlerts counts those beyond the limits.
 	Alerts        []Alert `json:"alerts,omitempty"`
 	OmittedAlerts int     `json:"omitted_alerts,omitempty"`
+	// Stops are those for which no alert was due.
+	Stops []Stop `json:"stops,omitempty"`
 	// FailedIDs are the transactional IDs behind its alerts on an application, and FailedTopics their known topics.
 	FailedIDs    []string `json:"failed_transactional_ids,omitempty"`
 	FailedTopics []string `json:"failed_topics,omitempty"`
 
-	own     *own    // nil unless it consists of alerts
-	due     int     // how many of its alerts are still due
+	own     *own    // nil unless it consists of alerts and stops
+	due     int     // how many of its alerts are still due, and of its stops still last
 	urgency urgency // of its most urgent alert
 
 	application string
@@ -124,7 +130,8 @@ type History struct {
 	fault       *Incident   // the open Kafka fault, or nil
 	ofAlerts    []*Incident // the open incidents that consist of alerts
 	due         map[alert.Key]*dueAlert
-	count       int
+	stops       map[condition.Subject]*openStop
+	lastID      int
 	dropped     int
 	results     results
 }
@@ -158,9 +165,9 @@ func (h *History) incidentOfHang(r Records, now time.Time) *Incident {
 			return i
 		}
 	}
-	h.count++
+	h.lastID++
 	i := &Incident{
-		ID: h.count, Start: now, End: now, TransactionalID: r.transactionalID, Verdict: lag.Hanging,
+		ID: h.lastID, Start: now, End: now, TransactionalID: r.transactionalID, Verdict: lag.Hanging,
 		Partitions: []Partition{{r.Topic, r.Partition}}, Groups: []string{}, hangs: map[hangKey]bool{r.hangKey: true},
 	}
 	h.ended = append(h.ended, i)
@@ -225,8 +232,8 @@ func (h *History) incidentOf(stall *condition.Condition, now time.Time) *Inciden
 	if len(h.open) == maxOpen {
 		return nil
 	}
-	h.count++
-	i := &Incident{ID: h.count, Start: now.Add(-stall.For), Verdict: lag.Unknown, Groups: []string{}, hangs: make(map[hangKey]bool)}
+	h.lastID++
+	i := &Incident{ID: h.lastID, Start: now.Add(-stall.For), Verdict: lag.Unknown, Groups: []string{}, hangs: make(map[hangKey]bool)}
 	h.open = append(h.open, i)
 	return i
 }
@@ -320,9 +327,9 @@ func (i *Incident) ending(view *lag.View) Ending {
 }
 
 // wasCheckpoint reports whether an ended incident turned out to be an application's
-// normal cycle, before that cycle was learned. One that has alerted stays, because on-call may look for it.
+// normal cycle, before that cycle was learned. One with an alert or a stop stays, because on-call may look for it.
 func (i *Incident) wasCheckpoint(usual map[string]time.Duration) bool {
-	if i.urgency != silent || i.Ending != BeforeDeadline && i.Ending != Ending(lag.Committed) {
+	if i.urgency != silent || len(i.Stops) > 0 || i.Ending != BeforeDeadline && i.Ending != Ending(lag.Committed) {
 		return false
 	}
 	cycle := usual[i.application]

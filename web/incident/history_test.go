@@ -72,11 +72,13 @@ func TestCheckpointsAreNoIncidents(t *testing.T) {
 
 func TestHistoryIsBounded(t *testing.T) {
 	var h History
+	var newest int
 	for range 2 * maxEnded[paged] {
 		h.observe(view(1, lag.Hanging))
 		h.observe(view(2, ""))
+		newest = h.lastID
 	}
-	if list := h.List(); len(list) != maxEnded[paged] || list[0].ID != 2*maxEnded[paged] {
+	if list := h.List(); len(list) != maxEnded[paged] || list[0].ID != newest {
 		t.Errorf("%d incidents, the first with ID %d", len(list), list[0].ID)
 	}
 }

@@ -4,15 +4,18 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
-// homes finds the incident of each alert that becomes due in one view.
+// homes finds the incident of each alert that becomes due in one view, and of each stop that begins.
 type homes struct {
 	*History
 	view *lag.View
 	// newest has the newest incident with each trait. It is made when it is first needed.
 	newest map[trait]*Incident
+	// failing has the due alerts on applications. It is made with newest.
+	failing identity.Index[symptom]
 	// begun are the incidents that consist of alerts, and that have started or resumed with this view.
 	begun []*Incident
 }
@@ -49,9 +52,7 @@ func (s *homes) of(a *alert.Alert) *Incident {
 	if i := s.ongoingCause(a); i != nil {
 		return i
 	}
-	if s.newest == nil {
-		s.index()
-	}
+	s.index()
 	if i := s.cause(a); i != nil {
 		return i
 	}
@@ -121,8 +122,12 @@ func (s *homes) stallThatTimedOut(a *alert.Alert) (stall *Incident) {
 	return stall
 }
 
-// index fills newest. Its cost is linear in the history, and a view without a new alert does not pay it.
+// index fills newest, once. Its cost is linear in the history, and a view without a new alert or a stop does
+// not pay it.
 func (s *homes) index() {
+	if s.newest != nil {
+		return
+	}
 	s.newest = make(map[trait]*Incident)
 	recentHangs := make(map[hangKey]bool)
 	for _, e := range s.view.EndedHangs {
@@ -150,6 +155,9 @@ func (s *homes) index() {
 		default:
 			s.newest[trait{sort: endedStall, name: i.TransactionalID}] = i
 		}
+	}
+	for key, due := range s.due {
+		s.failing.Add(key.Application, symptom{key.Application, due.Start, due.incident()})
 	}
 	for at, held := range s.held {
 		t := trait{sort: stallOnTopic, name: held.TransactionalID, topic: at.Topic}

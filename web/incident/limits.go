@@ -2,11 +2,11 @@ package incident
 
 import "slices"
 
-// The limits of a History. An incident with a due alert is always kept. The judge holds that alert too, so
+// The limits of a History. An incident with a due alert or an ongoing stop is always kept. The judge holds that alert too, so
 // their number needs no limit here.
 const (
 	maxOpen  = 1000 // open stalls; further ones start when there is space
-	maxNames = 100  // partitions, and groups, listed per incident
+	maxNames = 100  // partitions, groups and stops listed per incident
 	maxSkips = 1000 // ranges per incident
 
 	// An incident lists a ticket as one of its first maxTickets alerts, and a page as one of its first maxAlerts.

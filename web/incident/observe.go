@@ -29,6 +29,10 @@ func (h *History) Observe(result judge.Result, threshold time.Duration) Changes 
 	view, judged := result.View, result.Conditions
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.lastID = max(h.lastID, int(view.Ended.UnixMicro()))
+	if h.stops == nil {
+		h.stops, h.due = make(map[condition.Subject]*openStop), make(map[alert.Key]*dueAlert)
+	}
 	changed := h.observeStalls(result, threshold)
 	faultIsDue := slices.ContainsFunc(dueIn(result.Alerts), func(a alert.Alert) bool { return a.Kind == condition.Unavailable })
 	if faultIsDue {
@@ -42,7 +46,11 @@ func (h *History) Observe(result judge.Result, threshold time.Duration) Changes 
 	changed = append(changed, h.addSkips(judged.Forecasts.Skips)...)
 	changed = append(changed, h.addRemovals(judged.Removals, view.Ended)...)
 	changes := Changes{Incidents: changed}
-	h.observeAlerts(result, &changes)
+	homes := &homes{History: h, view: view}
+	homes.beginStops(result)
+	h.observeAlerts(result, homes, &changes)
+	h.endStops(view)
+	h.settleOwn(homes.begun, view.Ended, &changes)
 	h.evict()
 	return changes
 }
@@ -61,7 +69,7 @@ func dueOnHeldPartitions(alerts *alert.Set) map[Partition]*condition.Kind {
 // observeStalls returns the incidents of stalls that start or end with a result.
 func (h *History) observeStalls(result judge.Result, threshold time.Duration) (changed []Incident) {
 	view, due := result.View, dueOnHeldPartitions(result.Alerts)
-	known, unseen := h.count, h.held
+	known, unseen := h.lastID, h.held
 	h.held = make(map[Partition]*hold, len(unseen))
 	usual := make(map[string]time.Duration)
 	cluster, described := view.Cluster.Get()

@@ -45,8 +45,8 @@ func (h *History) observeFault(view *lag.View, threshold time.Duration) (changed
 }
 
 func (h *History) newOutage(began time.Time) *Incident {
-	h.count++
-	return &Incident{ID: h.count, Start: began, Partitions: []Partition{}, Groups: []string{}, Outage: &Outage{}}
+	h.lastID++
+	return &Incident{ID: h.lastID, Start: began, Partitions: []Partition{}, Groups: []string{}, Outage: &Outage{}}
 }
 
 // addFault adds the names of one view's fault to its incident.

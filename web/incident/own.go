@@ -7,17 +7,28 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 )
 
-// own is the state of an incident that consists of alerts, because their cause is no incident. It lasts
+// own is the state of an incident that consists of alerts and stops, because their cause is no incident. It lasts
 // from the start of their earliest problem until the last of them ends.
 type own struct {
 	traits []trait
+	// first has only the subject of what began the incident.
+	first Alert
 	// end and ending are those of the alert that has ended last so far.
 	end    time.Time
 	ending Ending
 }
 
-// OfAlerts reports whether an incident consists of its alerts. The first of them then has its subject.
+// OfAlerts reports whether an incident consists of its alerts and stops.
 func (i Incident) OfAlerts() bool { return i.own != nil }
+
+// Subject returns the subject of an incident that consists of alerts and stops: that of its first alert, or
+// else of the stop with which it began.
+func (i Incident) Subject() Alert {
+	if len(i.Alerts) > 0 {
+		return i.Alerts[0]
+	}
+	return i.own.first
+}
 
 // traitsOf returns what an alert shares with the other alerts on its problem.
 //
@@ -44,9 +55,9 @@ func (s *homes) ownIncident(a *alert.Alert) *Incident {
 	var i *Incident
 	if at := slices.IndexFunc(traits, func(t trait) bool { return s.newest[t].lastedUntil(a.Since) }); at >= 0 {
 		i = s.newest[traits[at]]
-	} else {
-		s.count++
-		i = &Incident{ID: s.count, Start: a.Since, Partitions: []Partition{}, Groups: []string{}, own: &own{}}
+	} else if i = s.ofOtherSymptom(a); i == nil {
+		s.lastID++
+		i = &Incident{ID: s.lastID, Start: a.Since, Partitions: []Partition{}, Groups: []string{}, own: &own{first: subjectOf(a)}}
 		s.begun = append(s.begun, i)
 	}
 	if !i.End.IsZero() {
@@ -59,11 +70,21 @@ func (s *homes) ownIncident(a *alert.Alert) *Incident {
 	if a.Partition != "" {
 		i.Partitions = appendNew(i.Partitions, partitionOf(a))
 	}
-	for _, t := range traits {
-		s.newest[t] = i
+	s.link(i, a)
+	return i
+}
+
+// link lets further alerts find an incident by the traits of an alert, which can learn its application late.
+func (s *homes) link(i *Incident, a *alert.Alert) {
+	if i.own == nil {
+		return
+	}
+	for _, t := range traitsOf(a) {
+		if s.newest != nil {
+			s.newest[t] = i
+		}
 		i.own.traits = appendNew(i.own.traits, t)
 	}
-	return i
 }
 
 // noteEnd applies the end of an alert. Of alerts that end together, all must show a recovery.
@@ -73,8 +94,8 @@ func (i *Incident) noteEnd(at time.Time, ending Ending) {
 	}
 }
 
-// settleOwn opens the incidents that have begun with a view, and ends those without a due alert.
-func (h *History) settleOwn(begun []*Incident, changes *Changes) {
+// settleOwn opens the incidents that have begun with a view, and ends those without a due alert or a stop.
+func (h *History) settleOwn(begun []*Incident, now time.Time, changes *Changes) {
 	for _, i := range begun {
 		changes.Incidents = append(changes.Incidents, *i)
 	}
@@ -83,11 +104,16 @@ func (h *History) settleOwn(begun []*Incident, changes *Changes) {
 	}
 	h.ofAlerts = append(h.ofAlerts, begun...)
 	for _, i := range h.ofAlerts {
-		if i.due == 0 {
+		switch {
+		case i.due > 0:
+			continue
+		case len(i.Alerts)+len(i.Stops) == 0:
+			i.End, i.Ending = now, Merged
+		default:
 			i.End, i.Ending = i.own.end, i.own.ending
 			h.ended = append(h.ended, i)
-			changes.Incidents = append(changes.Incidents, *i)
 		}
+		changes.Incidents = append(changes.Incidents, *i)
 	}
 	h.ofAlerts = slices.DeleteFunc(h.ofAlerts, func(i *Incident) bool { return i.due == 0 })
 }

@@ -13,8 +13,8 @@ func (h *History) addRemovals(removals []history.Removal, now time.Time) (begun 
 		if !r.Found.Equal(now) {
 			continue
 		}
-		h.count++
-		i := &Incident{ID: h.count, Start: r.At, End: r.At, Ending: OffsetsRemoved, Groups: []string{}, Removed: &r}
+		h.lastID++
+		i := &Incident{ID: h.lastID, Start: r.At, End: r.At, Ending: OffsetsRemoved, Groups: []string{}, Removed: &r}
 		for _, last := range r.Offsets {
 			i.Partitions = appendNew(i.Partitions, Partition{r.Topic, last.Partition})
 		}

@@ -3,6 +3,7 @@ package alertoracle
 import (
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -28,6 +29,7 @@ type dueSince struct {
 
 func (r *recorded) check(t *testing.T, result judge.Result, stillAfter time.Duration) {
 	changes, now := r.Observe(result, stillAfter), result.View.Ended
+	r.checkStops(t, result)
 	before, expected := r.due, 0
 	r.due = make(map[decision.Key]dueSince)
 	expect := func(d dueSince, what string, rightEnd func(time.Time) bool) {
@@ -102,12 +104,37 @@ func hasCause(k *condition.Kind) bool {
 	return k.OfTransaction || k.Level == condition.Partition || k == condition.Unavailable || ofOffsets
 }
 
-// spansItsAlerts reports whether an incident that consists of alerts lasts exactly as long as they do.
+// spansItsAlerts reports whether an incident that consists of alerts and stops ends with the last of them, and
+// begins no later than the first. A stop can precede its own alert.
 func spansItsAlerts(i incidentlog.Incident) bool {
-	first := slices.MinFunc(i.Alerts, func(a, b incidentlog.Alert) int { return a.Start.Compare(b.Start) })
-	last := slices.MaxFunc(i.Alerts, func(a, b incidentlog.Alert) int { return a.End.Compare(b.End) })
-	if slices.ContainsFunc(i.Alerts, func(a incidentlog.Alert) bool { return a.End.IsZero() }) {
-		last.End = time.Time{}
+	var starts, ends []time.Time
+	for _, a := range i.Alerts {
+		starts, ends = append(starts, a.Start), append(ends, a.End)
 	}
-	return !i.OfAlerts() || i.Start.Equal(first.Start) && i.End.Equal(last.End)
+	for _, s := range i.Stops {
+		starts, ends = append(starts, s.Start), append(ends, s.End)
+	}
+	last := slices.MaxFunc(ends, time.Time.Compare)
+	if slices.ContainsFunc(ends, time.Time.IsZero) {
+		last = time.Time{}
+	}
+	return !i.OfAlerts() || !i.Start.After(slices.MinFunc(starts, time.Time.Compare)) && i.End.Equal(last)
+}
+
+// checkStops requires an open incident for each stop that a report shows.
+func (r *recorded) checkStops(t *testing.T, result judge.Result) {
+	list := sync.OnceValue(r.List)
+	for n := range result.Conditions.All {
+		c := &result.Conditions.All[n]
+		isStop := func(s incidentlog.Stop) bool { return s.Group == c.Group && s.Topic == c.Topic && s.End.IsZero() }
+		isAlert := func(a incidentlog.Alert) bool {
+			return a.Group == c.Group && a.Topic == c.Topic && a.Name == c.Kind.Alert
+		}
+		lists := func(i incidentlog.Incident) bool {
+			return slices.ContainsFunc(i.Stops, isStop) || slices.ContainsFunc(i.Alerts, isAlert)
+		}
+		if c.Kind == condition.Stopped && c.Holds() && !slices.ContainsFunc(list(), lists) {
+			t.Errorf("%v: %+v has stopped, but the history has %+v", result.View.Ended, c.Subject, list())
+		}
+	}
 }
