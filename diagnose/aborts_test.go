@@ -24,7 +24,7 @@ func (s scene) unwrapped() string { return strings.Join(strings.Fields(s.report(
 func TestAGroupsReportNamesItsOwnAborts(t *testing.T) {
 	billing := func(o *Options) { o.Groups = []string{"billing"} }
 	own, other := rollingBack("billing-tx").about(billing), rollingBack("shipping").about(billing)
-	if report := own.unwrapped(); !strings.Contains(report, "billing-tx has aborted several transactions") {
+	if report := own.unwrapped(); !strings.Contains(report, "billing-tx has aborted transactions again and again") {
 		t.Errorf("the report omits the aborts: %s", report)
 	}
 	if report := other.unwrapped(); strings.Contains(report, "abort") {
@@ -44,7 +44,7 @@ func TestTheReportOnAnUnconfirmedStopNamesTheAborts(t *testing.T) {
 		row := &v.Groups[0].Topics[0].Partitions[0]
 		row.State, row.RecordSeen = lag.StateUndetermined, true
 	}
-	if report := s.unwrapped(); !strings.Contains(report, "billing has aborted several transactions") {
+	if report := s.unwrapped(); !strings.Contains(report, "billing has aborted transactions again and again") {
 		t.Errorf("the report omits the aborts: %s", report)
 	}
 }

@@ -39,7 +39,10 @@ func (r *reporter) advise(out *Condition, c *condition.Condition) {
 		r.adviseOnDoubts(out, c)
 	case condition.Stopped, condition.NotRecovered, condition.MayBeStopped:
 		if a := r.alertOn(c.Kind, c.Subject); a != nil && c.Service == outage.Served {
-			out.NextStep = r.stepForStop(a) // it suits what was seen of the group's members
+			out.NextStep = r.stepForStop(a)
+			if cause := a.Cause(); cause != "" {
+				out.Meaning = slices.Insert(out.Meaning, 0, cause)
+			}
 		}
 	case condition.NotCommitting:
 		if r.namesForeignID(c) {

@@ -45,7 +45,7 @@ func TestAdviceSuitsTheCause(t *testing.T) {
 		},
 		"a stop names a hang on the group's changelog": {
 			scene: hangOn("shipping-counts-changelog"),
-			says:  []string{"There is a hanging transaction on shipping-counts-changelog-1"},
+			says:  []string{"a transaction hangs on shipping-counts-changelog-1"},
 		},
 		"a stop ignores the changelog of another application": {
 			scene:  hangOn("search-counts-changelog"),

@@ -48,9 +48,6 @@ func newCondition(c *condition.Condition, explained bool) Condition {
 		Condition: c.Kind.Name, Alert: c.Kind.Alert, Group: c.Group, Topic: c.Topic, Application: c.Application + c.Cause.Application,
 		Seconds: c.For.Seconds(), Meaning: []string{c.Kind.Impact}, NextStep: c.NextStep(), Runbook: runbookOf(c.Kind), Explained: explained,
 	}
-	if c.Aborts != "" {
-		out.Meaning = append(out.Meaning, c.Aborts)
-	}
 	if c.Detail != "" {
 		out.Meaning = append(out.Meaning, c.Detail)
 	}

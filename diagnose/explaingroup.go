@@ -1,10 +1,10 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
@@ -44,7 +44,7 @@ func (r *reporter) explainGroup(f *Group) {
 		return
 	}
 	if !f.Kind.healthy() {
-		r.explainOwnAborts(f)
+		r.explainCause(f)
 	}
 	if f.Kind != KindShare && f.Partitions[0].Committed == nil {
 		r.explainUncommitted(f, who, where)
@@ -94,14 +94,26 @@ func (r *reporter) explainGroup(f *Group) {
 	}
 }
 
-// explainOwnAborts names the aborts of the group's own producer. Any entry can stand for a stop, for example
-// that of a group that has never committed.
-func (r *reporter) explainOwnAborts(f *Group) {
-	for _, kind := range []*condition.Kind{condition.Stopped, condition.MayBeStopped} {
-		if c := r.judged.Find(kind, f.subject()); c != nil && c.Aborts != "" {
-			f.meaning("%s", c.Aborts)
-			return
+// maxPositions is how many stuck offsets a report gives in words. Its JSON has them all.
+const maxPositions = 32
+
+// alertOnWait returns the alert, in any state, that has the cause of an entry's wait. It returns nil if there is none.
+func (r *reporter) alertOnWait(f *Group) *alert.Alert {
+	return cmp.Or(r.alertOn(condition.Stopped, f.subject()), r.alertOn(condition.MayBeStopped, f.subject()))
+}
+
+// explainCause gives the cause that the alert has found. Any entry can stand for a stop, for example that of a
+// group that has never committed. The others get only the evidence, because their wait may still be normal.
+func (r *reporter) explainCause(f *Group) {
+	switch a := r.alertOnWait(f); {
+	case a == nil:
+	case f.Kind == KindStopped && a.Finding != "":
+		f.meaning("%s", a.Cause())
+		if c := r.judged.Find(a.Kind, a.Subject); c != nil && len(c.Stuck) > 0 {
+			f.meaning("%s", condition.Positions(c.Stuck, maxPositions))
 		}
+	case a.Evidence != "":
+		f.meaning("%s", a.Evidence)
 	}
 }
 
@@ -190,33 +202,24 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 	f.Headline = fmt.Sprintf("%s on %s is stopped: %s to read and no commit for at least %s", who, where, lagOf(behind, "offset"), text.Span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
-	step := condition.CheckApplication
 	timing := r.describeLimit(f)
-	if page := r.alertOn(condition.Stopped, f.subject()); page != nil {
-		step = r.stepForStop(page)
-		if r.Unending && !page.MayBeFiring() { // nothing fires for a single diagnosis
-			timing += " The page is " + newAlert(page).When() + "."
-		}
+	if page := r.alertOn(condition.Stopped, f.subject()); page != nil && r.Unending && !page.MayBeFiring() { // nothing fires for a single diagnosis
+		timing += " The page is " + newAlert(page).When() + "."
 	}
 	f.meaning("%s", timing)
-	switch pending := r.explainCommitInside(f); {
-	case f.cause != nil && f.cause.Hint != "":
-		if !strings.Contains(step, f.cause.Hint) {
-			f.meaning("%s", f.cause.Hint)
-		}
-		f.remedy("%s", step)
+	switch {
+	case r.describeCommitInside(f) > 0:
+		f.remedy("%s", r.stepForStop(r.alertOnWait(f)))
+		f.remedy("%s", r.stepForPending(f))
+		return
 	case r.mayBeBlocked(f):
 		f.meaning("A transaction may block these records. A missing ACL hides the group's isolation level.")
 		f.remedy("Check its share.isolation.level first. With read_committed, run diagnose with --topic instead of --group to find the transaction.")
-		f.remedy("%s", step)
-	case pending == 0:
+	default:
 		f.meaning("No transaction blocks these records.")
 		r.explainUnreadOffsets(f)
-		f.remedy("%s", step)
-	case pending < len(f.Partitions):
-		// The alert's step may be about a pending partition.
-		f.remedy("No transaction blocks the records of its other partitions. %s", condition.CheckApplication)
 	}
+	f.remedy("%s", r.stepForStop(r.alertOnWait(f)))
 	if f.Members != nil && *f.Members == 0 {
 		f.remedy("If it stops by design, or is a copy of offsets that MirrorMaker keeps%s", advice.MakeEphemeral(f.view.Application))
 	}
@@ -226,9 +229,12 @@ func (r *reporter) explainStopped(f *Group, who, where string) {
 const mayCommitRarely = "The group's usual wait is not known yet, and a healthy sink that commits rarely looks the same. " +
 	"If it commits only every few minutes, add it to groups.commit_intervals, and leave it running. Otherwise:"
 
-// stepForStop returns the step of an alert on a stop, with what only a report must add. A report shows the
+// stepForStop returns the step of an alert on a stop, which may be nil, with what only a report must add. A report shows the
 // stop long before the alert is due, and a single diagnosis reads outcomes after its alerts are written.
 func (r *reporter) stepForStop(a *alert.Alert) string {
+	if a == nil {
+		return condition.CheckApplication
+	}
 	step := a.WholeStep()
 	transaction := r.endangeredBy(a)
 	if transaction != "" && !r.Unending {
@@ -265,9 +271,9 @@ func (r *reporter) stillLearning(a *alert.Alert) bool {
 func (r *reporter) explainUnassigned(f *Group, who, where string) {
 	f.Headline = fmt.Sprintf("%s has no member on %s: its committed offsets there are %s behind", who, where, lagOf(f.readable(), "offset"))
 	f.Runbook = runbookOf(condition.MayBeStopped)
-	if c := r.judged.Find(condition.MayBeStopped, f.subject()); c != nil && c.LockedOutBy != "" {
-		f.meaning("No member of the group is assigned this topic, and its consumer has never been seen as one.")
-		f.remedy("%s", advice.EndLockout(c.LockedOutBy))
+	if a := r.alertOnWait(f); a != nil && a.Finding != "" {
+		f.meaning("%s", a.Finding)
+		f.remedy("%s", a.WholeStep())
 		return
 	}
 	f.meaning("No member of the group is assigned this topic. Its listener may have died, or a deployment may have changed the subscription.")
@@ -319,13 +325,11 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	switch {
 	case f.Kind == KindStopped && f.Partitions[0].Owner == nil:
 		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited at least %s, and no member is assigned there", who, where, text.Span(f.waited()))
-		f.meaning("The group reads other partitions of the topic. " + advice.Undiscovered + " They look for them every metadata.max.age.ms.")
-		f.remedy(advice.KeepUncommitted)
+		f.remedy("%s", r.stepForStop(r.alertOnWait(f)))
 		r.offerEarliest(f)
 	case f.Kind == KindStopped:
 		f.Headline = fmt.Sprintf("%s on %s is stopped: new records have waited at least %s for its first commit", who, where, text.Span(f.waited()))
-		f.meaning("The group commits on other partitions. Its member may be stuck on the first record here.")
-		f.remedy("Check the member's log first. " + advice.KeepUncommitted)
+		f.remedy("%s", r.stepForStop(r.alertOnWait(f)))
 		r.offerEarliest(f)
 	case f.waited() > 0:
 		f.Headline = fmt.Sprintf("%s on %s may be stopped: new offsets have waited at least %s for its first commit", who, where, text.Span(f.waited()))
@@ -338,7 +342,7 @@ func (r *reporter) explainUncommitted(f *Group, who, where string) {
 	}
 }
 
-// explainOwners names the assigned members, and a rebalance in progress.
+// explainOwners names the assigned members.
 func (r *reporter) explainOwners(f *Group) {
 	var owners []string
 	for _, p := range f.Partitions {
@@ -356,9 +360,6 @@ func (r *reporter) explainOwners(f *Group) {
 		f.meaning("Assigned to %s.", enumerate(owners))
 	case f.Members != nil && *f.Members == 0:
 		f.meaning("The group has no members.")
-	}
-	if alert.Rebalances(f.view) {
-		f.meaning("The group is rebalancing: its state is %s.", f.State)
 	}
 }
 
@@ -381,8 +382,11 @@ func (r *reporter) explainUndetermined(f *Group, who, where string) {
 	f.Headline = fmt.Sprintf("%s on %s may be stopped: %s behind and no commit for at least %s", who, where, lagOf(behind, "offset"), text.Span(f.waited()))
 	r.explainOwners(f)
 	f.Runbook = stoppedRunbook
-	if r.explainCommitInside(f) == len(f.Partitions) {
-		return
+	if pending := r.describeCommitInside(f); pending > 0 {
+		f.remedy("%s Check the members only if the group is still stuck afterwards.", r.stepForPending(f))
+		if pending == len(f.Partitions) {
+			return
+		}
 	}
 	if slices.ContainsFunc(f.topic.Partitions, func(row lag.GroupPartitionView) bool { return row.Checking && !row.RecordSeen }) {
 		f.meaning("%s", delay.Checking.Why)

@@ -39,9 +39,9 @@ func (r *reporter) explainPending(f *Group) {
 	}
 }
 
-// explainCommitInside names a stuck group's partitions with pending offsets and
+// describeCommitInside names a stuck group's partitions with pending offsets and
 // returns their number.
-func (r *reporter) explainCommitInside(f *Group) int {
+func (r *reporter) describeCommitInside(f *Group) int {
 	inside := r.pendingAmong(f)
 	if len(inside) == 0 {
 		return 0
@@ -51,7 +51,6 @@ func (r *reporter) explainCommitInside(f *Group) int {
 		transaction = "a transaction"
 	}
 	f.meaning("Its offsets for %s are pending: %s blocks %s, which stores them. Members that require stable offsets cannot start until the transaction ends.", enumerate(inside), transaction, partition)
-	f.remedy("%s Check the members only if the group is still stuck afterwards.", r.stepForPending(f))
 	f.Runbook = pendingRunbook
 	return len(inside)
 }

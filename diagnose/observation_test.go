@@ -125,11 +125,11 @@ func TestReportsClaimOnlyWhatWasSeen(t *testing.T) {
 		},
 		"a classic rebalance is named": {
 			scene: stopped(func(v *lag.View) { v.Groups[0].State = "PreparingRebalance" }),
-			says:  []string{"The group is rebalancing"},
+			says:  []string{"it is rebalancing"},
 		},
 		"a rebalance of the consumer protocol is named": {
 			scene: stopped(func(v *lag.View) { v.Groups[0].State = "Reconciling" }),
-			says:  []string{"The group is rebalancing"},
+			says:  []string{"it is rebalancing"},
 		},
 		"a plain stop gets no further cause": {
 			scene:  stopped(func(*lag.View) {}),

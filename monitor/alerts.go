@@ -32,7 +32,8 @@ func alertOptions(c config.Config) alert.Options {
 			o.Connection = append(o.Connection, flag[0]+"="+quote.Shell(flag[1]))
 		}
 	}
-	o.Cluster, o.ApplicationOfGroup = c.Cluster, applicationOfGroup(c.Declared())
+	declared := c.Declared()
+	o.Cluster, o.ApplicationOfGroup, o.DeclaredTogether = c.Cluster, applicationOfGroup(declared), declared.MayReplace
 	if pod := c.Scope.Pod; pod != "" {
 		local := atAddress(c.Scope.Host)
 		o.Pod = pod

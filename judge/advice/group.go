@@ -3,6 +3,11 @@ package advice
 // FindHolder is the step for a group whose offsets are pending in an unidentified transaction.
 const FindHolder = "Find the producer of that transaction: look for an instance of the application that is frozen or gone."
 
+// IfReplaced is the step for a group without members while a similar group reads its topic.
+func IfReplaced(other string) string {
+	return "Check whether " + other + " has taken over its work. If so, leave this group stopped, or both process the same records."
+}
+
 // BeforeRestart precedes any other step for an application if one of its transactions has lost a marker.
 func BeforeRestart(transaction string) string {
 	return "First deal with " + transaction + ", which has lost a marker; its report says how. Until then, a restart can lose committed records or expose aborted ones."
@@ -44,7 +49,7 @@ const KeepUncommitted = "Without a committed offset, a restart or rebalance skip
 	"To keep them, stop the consumers, " + resetToEarliest + ", and start them again."
 
 // Undiscovered is the usual cause if no member is assigned such a partition.
-const Undiscovered = "Its consumers may not have discovered added partitions."
+const Undiscovered = "Its consumers may not have discovered added partitions, which takes up to metadata.max.age.ms."
 
 // EndLockout returns the step for a group whose members keep a consumer outside the group from committing.
 func EndLockout(members string) string {

@@ -109,6 +109,8 @@ type Alert struct {
 	ownObjective bool
 	// leavesTime comes from the condition.
 	leavesTime bool
+	// figures are those that the text gives for a group's lag.
+	figures figures
 	// standing is decided when the alert appears.
 	standing standing
 	// reconfigured means that the settings have changed since a view last had the alert's condition.
@@ -125,6 +127,9 @@ type Text struct {
 	Step, Command string
 	// Detail has the further facts.
 	Detail string
+	// Finding is the cause of a stop in a sentence, for a report on that group. Title has the same words.
+	// Evidence supports it, and is a part of Detail. Both may be empty.
+	Finding, Evidence string
 	// Waiting names the applications that wait for a Kafka fault, as far as this exporter knows. It is no
 	// part of Detail, because the rules join what all exporters know.
 	Waiting string
@@ -142,6 +147,9 @@ type Text struct {
 
 // WholeStep returns the step for a report, which has no limit on its length.
 func (t Text) WholeStep() string { return cmp.Or(t.longStep, t.Step) }
+
+// Cause returns the finding on a stop with its evidence.
+func (t Text) Cause() string { return sentences(t.Finding, t.Evidence) }
 
 // WholeDetail returns the detail with the applications that wait.
 func (t Text) WholeDetail() string { return sentences(t.Detail, t.Waiting) }

@@ -70,7 +70,7 @@ func (w *writer) text(a *Alert, c *condition.Condition) Text {
 	case condition.RetentionNear, condition.RetentionImminent:
 		w.writeRetention(&t, c)
 	}
-	t.Detail = sentences(c.Aborts, t.Detail)
+	t.Detail = sentences(t.Evidence, w.figuresOf(a, c), t.Detail)
 	w.nameKafka(&t, a, c)
 	w.addSinkStep(&t, c)
 	t.Detail = sentences(t.Detail, w.began(a))

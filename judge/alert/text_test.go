@@ -80,6 +80,22 @@ var causes = []struct {
 			s.committed[0], s.committed[1] = s.committed[0]+1, s.committed[1]+1
 		}
 	}},
+	{"a record makes Kafka Streams replace its thread", func(s *scene) {
+		s.amend = all(asStreams, inState("PreparingRebalance"), s.every(time.Minute, ends("billing", streamsID, lag.Aborted)))
+		s.run(7 * time.Minute)
+	}},
+	{"a record outlasts the timeout", func(s *scene) {
+		s.amend = all(s.every(time.Minute, ends("billing", "billing-0", lag.TimedOut)), s.every(50*time.Second, ends("billing", "billing-0", lag.Committed)))
+		s.run(7*time.Minute, func() { s.committed[0] = s.end[0] })
+	}},
+	{"Kafka Streams restores its state", func(s *scene) {
+		s.amend = asStreams
+		s.run(7 * time.Minute)
+	}},
+	{"Kafka Streams is killed in a transaction, and restores its state", func(s *scene) {
+		s.amend = all(asStreams, s.after(2*sweepInterval, ends("billing", streamsID, lag.TimedOut)))
+		s.run(7 * time.Minute)
+	}},
 	{"a Flink job dies in a transaction", func(s *scene) {
 		s.members, s.protocol, s.retention = 0, "", 7*24*time.Hour
 		s.open("billing", lag.OngoingTransaction, 15*time.Minute)
@@ -208,6 +224,20 @@ func TestTexts(t *testing.T) {
 	golden.Check(t, "testdata/texts.txt", got.String())
 }
 
+// On-call reads a page on a phone. A new fact must make room for itself.
+func TestNoPageGrows(t *testing.T) {
+	const longest = 786 // bytes, with the short names of a scene
+	for _, c := range causes {
+		s := working()
+		c.steps(s)
+		for _, a := range s.set.All {
+			if page := a.Title + a.NextStep() + a.Detail; len(page) > longest {
+				t.Errorf("%s: %d bytes: %s", c.name, len(page), page)
+			}
+		}
+	}
+}
+
 // An operator runs a page's command before reading a plan, so no such command may change anything.
 func TestNoAlertsCommandWritesToKafka(t *testing.T) {
 	readOnly := regexp.MustCompile(`^(kubectl [^;|&]* -- )?lso-exporter (diagnose|inspect|repair)( [^;|&]*)?$`)
@@ -226,16 +256,16 @@ func TestNoAlertsCommandWritesToKafka(t *testing.T) {
 	}
 }
 
-// Each text is a series.
+// Each text is a series. The figures on lag have their own test.
 func TestALastingAlertKeepsItsText(t *testing.T) {
 	s := hanging()
 	s.retention = 7 * 24 * time.Hour
 	s.run(20 * time.Minute)
-	texts := make(map[string]bool)
+	texts, figures := make(map[string]bool), regexp.MustCompile(`Lag at [^.]*\.`)
 	s.run(6*time.Hour, func() {
 		for _, k := range []*condition.Kind{condition.Hanging, condition.Stalled, condition.Stopped, condition.LagSeconds} {
 			a := s.find(k)
-			texts[fmt.Sprint(a.Name, a.State, a.Episode, a.Handover.Unlearned, a.Title, a.NextStep(), a.Detail)] = true
+			texts[fmt.Sprint(a.Name, a.State, a.Episode, a.Handover.Unlearned, a.Title, a.NextStep(), figures.ReplaceAllString(a.Detail, ""))] = true
 		}
 	})
 	if len(texts) != 4 {

@@ -60,7 +60,7 @@ func TestAStopNamesOnlyTheAbortsOfItsOwnProducer(t *testing.T) {
 		"a similar name":                     {"billing-tx", always, 0, true},
 		"a similar name that failed earlier": {"billing-export", always, 4 * time.Minute, false},
 		"another application":                {"shipping", always, 0, false},
-		"occasional aborts":                  {"billing", sometimes, 0, false},
+		"aborts between commits":             {"billing", sometimes, 0, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, control := working(), working()
@@ -74,11 +74,11 @@ func TestAStopNamesOnlyTheAbortsOfItsOwnProducer(t *testing.T) {
 				got, want := s.find(condition.Stopped), control.find(condition.Stopped)
 				if got.State == Due {
 					texts[got.Title+got.Step+got.Detail] = true
-					if strings.Contains(got.Step, "abort") != c.named || strings.Contains(got.Detail, "topic bills") != c.named {
+					if strings.Contains(got.Title, "aborting") != c.named || strings.Contains(got.Detail, c.application+" has aborted") != c.named {
 						t.Fatalf("got %+v", got.Text)
 					}
 				}
-				got.Step, got.Detail = want.Step, want.Detail
+				got.Text = want.Text
 				if !reflect.DeepEqual(got, want) {
 					t.Fatalf("the aborts changed more than the text:\ngot  %+v\nwant %+v", got, want)
 				}

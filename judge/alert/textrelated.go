@@ -19,15 +19,16 @@ func (t *Text) relate(stall *condition.Condition) {
 	}
 }
 
-func (w *writer) writeObstacle(t *Text, stop, stall *condition.Condition) {
+func (w *writer) wordsForObstacle(stall *condition.Condition) words {
 	wrong, step := "is "+string(stall.Cause.Verdict), "Follow the report's advice for that transaction."
 	if stall.Cause.Verdict == lag.Completing {
 		wrong, step = "lacks its marker", w.markerStep(stall)
 	}
-	t.Title = title(stop.Subject, "has stopped, and a transaction"+of(stall.Cause)+" "+wrong+" on "+place(stall.Subject))
-	t.Step = sentences(step, "The group may be waiting for that transaction, which its producer cannot end.")
-	t.Detail = sentences(stall.Detail, t.Detail)
-	t.relate(stall)
+	return words{
+		wrong:    "has stopped, and a transaction" + of(stall.Cause) + " " + wrong + " on " + place(stall.Subject),
+		step:     sentences(step, "The group may be waiting for that transaction, which its producer cannot end."),
+		evidence: stall.Detail,
+	}
 }
 
 // heldOffsets says which offsets of a stopped group have been pending throughout its stop.
@@ -76,30 +77,35 @@ func (w *writer) heldOffsetsOf(g *lag.GroupView, stop *condition.Condition) held
 // heldElsewhere precedes the step for a stop with othersHeld.
 const heldElsewhere = "An open transaction holds its offsets on other partitions, which can keep a consumer from starting. Check that transaction's producer first."
 
-// writeHeld writes the stop of a group that waits for its own pending offsets. The assigned member may be a
+// wordsForHeld words the stop of a group that waits for its own pending offsets. The assigned member may be a
 // healthy one that has taken over, so the text blames neither it nor its pod.
-func (w *writer) writeHeld(t *Text, g *lag.GroupView, stop *condition.Condition, held heldOffsets) {
-	holder := w.holderOfOffsets(g, stop)
-	t.Step = advice.FindHolder + " The report shows how to get its transactional ID."
-	if holder != nil {
-		t.Step = fmt.Sprintf("Check the producer of that transaction, which is probably %s. It may be frozen or gone.", holder.Cause.Name())
+func (w *writer) wordsForHeld(s *stop) words {
+	said := words{wrong: "has stopped: an open transaction holds its offsets", step: advice.FindHolder + " The report shows how to get its transactional ID."}
+	if holder := w.holderOfOffsets(s.group, s.Condition); holder != nil {
+		said.step = fmt.Sprintf("Check the producer of that transaction, which is probably %s. It may be frozen or gone.", holder.Cause.Name())
 	}
-	if g.Members == lag.KnownInt(0) {
-		t.Step += " The group has no members either."
+	if s.group.Members == lag.KnownInt(0) {
+		said.step += " The group has no members either."
 	} else {
-		t.Step += " A member that has taken over can only wait until the transaction ends."
+		said.step += " A member that has taken over can only wait until the transaction ends."
 	}
-	wrong := "has stopped: an open transaction holds its offsets"
-	if held == someHeld {
-		wrong += " on some partitions"
-		t.Step += " Then check the consumers of the other partitions."
+	if s.held == someHeld {
+		said.wrong += " on some partitions"
+		said.step += " Then check the consumers of the other partitions."
 	}
+	return said
+}
+
+// addHolder is addDeadline for such a stop.
+func (w *writer) addHolder(t *Text, s *stop) string {
+	holder := w.holderOfOffsets(s.group, s.Condition)
 	if holder == nil {
-		wrong += w.addRetention(t, stop)
-	} else if timeout := w.addTimeout(t, holder); timeout != "" {
-		wrong += ", and " + timeout
+		return w.addRetention(t, s.Condition)
 	}
-	t.Title = title(stop.Subject, wrong)
+	if timeout := w.addTimeout(t, holder); timeout != "" {
+		return ", and " + timeout
+	}
+	return ""
 }
 
 // addTimeout adds the deadline of a group's own transaction to a text. It returns the words for the title if

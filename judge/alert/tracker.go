@@ -207,6 +207,7 @@ func (t *Tracker) resume(before, a *Alert) {
 	}
 	a.standing = before.standing
 	a.printedLoss = before.printedLoss
+	a.figures = before.figures
 	raised := t.reconfigured && a.threshold > max(before.threshold, a.For)
 	if raised {
 		a.standing = postponed

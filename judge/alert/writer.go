@@ -14,8 +14,9 @@ import (
 
 // Options are what the texts and the lifetime of alerts need beyond conditions.
 type Options struct {
-	// ApplicationOfGroup comes from lag.Policy. It may be nil.
+	// ApplicationOfGroup and DeclaredTogether are those of lag.Policy. They may be nil.
 	ApplicationOfGroup func(group string) string
+	DeclaredTogether   func(a, b string) bool
 
 	// Address is where this exporter is reached, as --exporter and --proof take it. Without an address,
 	// commands read Kafka.
@@ -48,6 +49,7 @@ type writer struct {
 
 	blocked   map[string][]string // the groups that wait, by topic
 	relations *relations          // nil until relatedTo needs it
+	readers   readers             // nil until standIn needs it
 	written   map[string]bool     // the topics that this sidecar's application writes to
 	// otherFaults keeps the result of describeOtherFaults, which reads every impaired partition.
 	otherFaults string

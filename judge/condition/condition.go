@@ -159,15 +159,18 @@ type Condition struct {
 
 	// Rows are the partitions that a condition of a group concerns.
 	Rows []*lag.GroupPartitionView
+	// Stuck are the rows of a wait that stand still now. Detail has their offsets.
+	Stuck []*lag.GroupPartitionView
 	// Objective is the lag objective that a group exceeds, as configured.
 	Objective string
 	// OwnObjective means that the operator wrote that objective, so no pause excuses the lag.
 	OwnObjective bool
 	// Producer is the application of a stopped group, if that application commits nothing either.
 	Producer string
-	// Aborts describes the aborted transactions of a waiting group's own producer. It decides nothing, and is
-	// no part of Detail.
-	Aborts string
+	// Aborts and Changelog are evidence on the cause of a group's wait. Changelog is a partition that a hang
+	// blocks, and that the group may have to restore. Package alert finds the cause.
+	Aborts    OwnAborts
+	Changelog Subject
 	// LockedOutBy names the members because of which Kafka refuses the group's commits on the topic, or is empty.
 	LockedOutBy string
 	// MissedDeadline marks a timeout that was long enough for a page on its deadline.
@@ -175,7 +178,7 @@ type Condition struct {
 	// NeverSeen marks the ticket on a consumer that this exporter has never seen reading the topic. An
 	// installation finds many at once, so they share a notification.
 	NeverSeen bool
-	// Hint names the likely cause, if a cause is known. Detail includes the hint.
+	// Hint names the likely cause, if a cause is known. Detail includes the hint. A stop has none.
 	Hint string
 	// Deadline is the nearest one behind a condition on retention.
 	Deadline forecast.Deadline

@@ -20,6 +20,7 @@ func (c *Condition) hint(cause string) {
 // Streams have about 100 characters.
 const (
 	maxPartitions = 10
+	maxPositions  = 6 // partitions with their offsets
 	maxMembers    = 1
 	maxTopics     = 3
 )
@@ -29,26 +30,50 @@ const more = "more"
 
 // owners names a group's affected partitions and the members that they are assigned to.
 func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
-	var numbers, members, sentences []string
+	if len(affected) == 0 {
+		return members(g, nil)
+	}
+	var numbers []string
+	for _, row := range affected[:min(len(affected), maxPartitions+1)] {
+		numbers = append(numbers, strconv.Itoa(int(row.Partition)))
+	}
+	return strings.TrimSpace("It concerns " + text.Noun(len(numbers), "partition") + " " + text.List(numbers, maxPartitions, more) + ". " + members(g, affected))
+}
+
+// Positions names the first of some stuck partitions, and the offset that the group reads next on each.
+func Positions(waiting []*lag.GroupPartitionView, most int) string {
+	var all []string
+	for i, row := range waiting[:min(len(waiting), most+1)] {
+		position := strconv.Itoa(int(row.Partition))
+		switch committed, known := row.Committed.Get(); {
+		case !known:
+			position += " without a commit"
+		case i == 0:
+			position += " at offset " + offset(committed)
+		default:
+			position += " at " + offset(committed)
+		}
+		all = append(all, position)
+	}
+	return "Stuck " + text.Noun(len(all), "partition") + ": " + text.List(all, most, more) + "."
+}
+
+// members names the members to which some partitions are assigned, and counts those of their group.
+func members(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
+	var names, sentences []string
 	var previous *lag.Member
 	for _, row := range affected {
-		if len(numbers) <= maxPartitions {
-			numbers = append(numbers, strconv.Itoa(int(row.Partition)))
-		}
-		if m := row.Owner; m != nil && m != previous && len(members) <= maxMembers {
-			if member := nameMember(m); !slices.Contains(members, member) {
-				members = append(members, member)
+		if m := row.Owner; m != nil && m != previous && len(names) <= maxMembers {
+			if name := nameMember(m); !slices.Contains(names, name) {
+				names = append(names, name)
 			}
 		}
 		previous = row.Owner
 	}
-	if len(numbers) > 0 {
-		sentences = append(sentences, "It concerns "+text.Noun(len(numbers), "partition")+" "+text.List(numbers, maxPartitions, more)+".")
+	if len(names) > 0 {
+		sentences = append(sentences, "Assigned to "+text.List(names, maxMembers, more)+".")
 	}
-	if len(members) > 0 {
-		sentences = append(sentences, "Assigned to "+text.List(members, maxMembers, more)+".")
-	}
-	if n, known := g.Members.Get(); known {
+	if n, known := g.Members.Get(); known && (n != 1 || len(names) == 0) { // else it is named
 		sentences = append(sentences, "The group has "+strconv.Itoa(n)+" "+text.Noun(n, "member")+".")
 	}
 	return strings.Join(sentences, " ")

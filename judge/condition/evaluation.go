@@ -17,6 +17,7 @@ type evaluation struct {
 	*lag.View
 	policy   *Policy
 	history  *history.Store
+	aborts   *recentAborts
 	set      *Set
 	previous *Set  // nil for the first view
 	kind     *Kind // being evaluated

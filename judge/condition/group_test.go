@@ -187,10 +187,12 @@ func omitsAPartition(c *consumer) {
 
 func TestDetails(t *testing.T) {
 	const (
-		first  = "It concerns partition 0. Assigned to pod-0 at 10.0.0.0. The group has 1 member."
-		empty  = "It concerns partition 0. The group has 0 members."
+		first  = "It concerns partition 0. Assigned to pod-0 at 10.0.0.0."
+		owned  = " Assigned to pod-0 at 10.0.0.0."
+		empty  = " The group has 0 members."
 		prompt = " Its usual wait is under a minute."
 	)
+	stuckAt := func(offset string) string { return "Stuck partition: 0 at offset " + offset + "." }
 	checkpoints := func(c *consumer) {
 		c.members, c.end = 0, c.end+20
 		if c.every(8*minute) && c.now <= fault {
@@ -202,24 +204,23 @@ func TestDetails(t *testing.T) {
 		run
 		detail, episode string
 	}{
-		{Stopped, run{behave: service(1, 1, freezes)}, first + prompt, "0@3620"},
-		{Stopped, run{behave: service(1, 1, leaves)}, empty + prompt, "0@3620"},
-		{Stopped, run{behave: checkpoints}, empty + " Its usual wait is 8m.", "0@2900"},
-		{Stopped, run{behave: checkpoints, settings: lag.Policy{CommitInterval: func(string) time.Duration { return 10 * minute }}}, empty + " Its usual wait is 10m.", "0@2900"},
-		{Stopped, run{behave: service(1, 1, freezes), settings: lag.Policy{FixedStillAfter: func(string) bool { return true }}}, first, "0@3620"},
-		{Stopped, run{behave: func(c *consumer) { c.end += 20 }}, first + " Its usual wait is not known yet.", "0@0"},
-		{Stopped, run{behave: service(12, 4, freezes)}, "It concerns partitions 0, 1, 2, 3, 4, 5, 6, 7, 8, 9 and more. " +
+		{Stopped, run{behave: service(1, 1, freezes)}, stuckAt("3620") + owned + prompt, "0@3620"},
+		{Stopped, run{behave: service(1, 1, leaves)}, stuckAt("3620") + empty + prompt, "0@3620"},
+		{Stopped, run{behave: checkpoints}, stuckAt("2900") + empty + " Its usual wait is 8m.", "0@2900"},
+		{Stopped, run{behave: checkpoints, settings: lag.Policy{CommitInterval: func(string) time.Duration { return 10 * minute }}}, stuckAt("2900") + empty + " Its usual wait is 10m.", "0@2900"},
+		{Stopped, run{behave: service(1, 1, freezes), settings: lag.Policy{FixedStillAfter: func(string) bool { return true }}}, stuckAt("3620") + owned, "0@3620"},
+		{Stopped, run{behave: func(c *consumer) { c.end += 20 }}, stuckAt("0") + owned + " Its usual wait is not known yet.", "0@0"},
+		{Stopped, run{behave: service(12, 4, freezes)}, "Stuck partitions: 0 at offset 3620, 1 at 3620, 2 at 3620, 3 at 3620, 4 at 3620, 5 at 3620 and more. " +
 			"Assigned to pod-0 at 10.0.0.0 and more. The group has 4 members." + prompt, "0@3620"},
-		{Stopped, run{behave: service(3, 3, freezes)}, "It concerns partitions 0, 1, 2. " +
+		{Stopped, run{behave: service(3, 3, freezes)}, "Stuck partitions: 0 at offset 3620, 1 at 3620, 2 at 3620. " +
 			"Assigned to pod-0 at 10.0.0.0 and more. The group has 3 members." + prompt, "0@3620"},
 		{Stopped, run{behave: service(2, 2, func(c *consumer) { // the longer wait names the episode
 			if c.now < 40*minute {
 				c.catchUp()
 			}
-		})}, "It concerns partitions 0, 1.*", "1@3620"},
-		{Stopped, run{behave: service(1, 1, func(c *consumer) { c.owner = nobody })}, "No member is assigned these partitions.*", "0@3620"},
-		{Stopped, run{behave: func(c *consumer) { c.end, c.committed = 5, 4 }}, "It is exactly one record behind on every partition.*", "0@4"},
-		{NotRecovered, run{behave: service(1, 1, crashLoop(4*minute, 1))}, "It has committed between its stops, which may be a crash loop. " + empty + prompt, ""},
+		})}, "Stuck partitions: 0 at offset 4800, 1 at 3620.*", "1@3620"},
+		{Stopped, run{behave: service(1, 1, func(c *consumer) { c.owner = nobody })}, stuckAt("3620") + " The group has 1 member." + prompt, "0@3620"},
+		{NotRecovered, run{behave: service(1, 1, crashLoop(4*minute, 1))}, stuckAt("3625") + empty + prompt, ""},
 		{Ahead, run{behave: service(1, 1, func(c *consumer) { c.committed = 1 << 20 })}, first, "0@1048576"},
 		{Ahead, run{behave: service(1, 1, func(c *consumer) { c.committed, c.topicID = 1<<20, 1 })}, "The topic was deleted and created again. " + first, "0@1048576"},
 		{Lost, run{behave: service(1, 1, func(c *consumer) { c.start = 3630 })}, first, "0@3620"},

@@ -143,7 +143,14 @@ func (b Unread) tooOld(o Objective) bool { return o.Age > 0 && b.Age.OrZero() > 
 //
 // A partition is also unknown until the end of its leading aborted records is found, so a very large aborted
 // transaction delays the ticket on lag.
-func UnreadOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Unread) {
+func UnreadOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) Unread {
+	return sumUnread(partitions, func(row *lag.GroupPartitionView) bool { return unread(row) && !t.Left })
+}
+
+// BacklogOf is UnreadOf, even if the group has left the topic.
+func BacklogOf(partitions []lag.GroupPartitionView) Unread { return sumUnread(partitions, unread) }
+
+func sumUnread(partitions []lag.GroupPartitionView, counts func(*lag.GroupPartitionView) bool) (b Unread) {
 	var offsets lag.Count
 	var age time.Duration
 	counted, dated := true, true
@@ -151,7 +158,7 @@ func UnreadOf(t *lag.GroupTopicView, partitions []lag.GroupPartitionView) (b Unr
 		switch row := &partitions[i]; {
 		case row.State == lag.StateUnknown, row.Checking:
 			counted, dated = false, false
-		case unread(row) && !t.Left:
+		case counts(row):
 			offsets += row.LSOLag.OrZero()
 			if row.Empty > 1 { // a single marker is not worth a series beside the lag
 				offsets -= lag.Count(row.Empty)

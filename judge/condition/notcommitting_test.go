@@ -60,7 +60,7 @@ func TestAGroupPagesForItsOwnProducer(t *testing.T) {
 	for application, own := range map[string]bool{"g": true, "g-sink": true, "go": false, "h": false} {
 		set := ending(application, "tttttt")
 		stop, producer := set.Find(Stopped, reader), set.Find(NotCommitting, Subject{Application: application})
-		if stop.Due() != own || producer.Due() == own || strings.Contains(stop.Detail, "transaction.timeout.ms of 1m.") != own {
+		if stop.Due() != own || producer.Due() == own || (stop.Aborts.Timeout == minute) != own {
 			t.Errorf("%s: %+v\n%+v", application, stop, producer)
 		}
 	}

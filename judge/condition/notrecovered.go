@@ -46,7 +46,6 @@ func findNotRecovered(s *evaluation, h *history.Subject) {
 	}
 	if len(affected) > 0 {
 		c := s.ofWait(h, affected, longest)
-		c.hint("It has committed between its stops, which may be a crash loop.")
 		c.delayWhile(Dormant(h.GroupView), delay.Dormant)
 		s.joinProducer(s.put(c), h.GroupView)
 	}

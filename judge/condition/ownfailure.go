@@ -22,7 +22,7 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 		return
 	}
 	// A group without any commit is not excused here, because its producer may abort every offset commit.
-	if stop.Excused && !neverCommitted(g) {
+	if stop.Excused && !NeverCommitted(g) {
 		return
 	}
 	failure := s.ownFailure(stop, &s.notCommitting)
@@ -33,31 +33,16 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 	if failure.Due() || failure.Application != g.Application {
 		dueAfter = s.stoppedBeforeLoss(g) // the group's page_after must not delay the producer's page
 	}
+	if a := s.aborts.byApplication[failure.Application]; a != nil && stop.Aborts.Application != failure.Application {
+		stop.Aborts, _ = s.sumUp(g.Name, failure.Application, a.first) // they can be older than the stop
+	}
+	stop.Aborts.Repeating = stop.Aborts.Repeating || failure.Due()
 	failure.delay(delay.SameApplication, delay.Open)
 	stop.Delays = stop.Delays.EndingBy(dueAfter)
 	stop.Handover = handover.Request{}
 	stop.Excused = false
 	stop.Producer = failure.Application
-	stop.Detail = strings.TrimPrefix(stop.Detail, stop.Hint+" ") // this cause replaces any guess
-	stop.hint(s.describeOwn(stop, failure, NotCommitting.Summary, failure.Hint))
-	stop.Aborts = failure.describeTopics() // the hint has the rest
-}
-
-// nameAborts describes the aborts of a waiting group's own producer. A group can page before they have
-// lasted long enough for joinProducer.
-func (s *evaluation) nameAborts(wait *Condition) {
-	if failure := s.ownFailure(wait, &s.aborting); failure != nil {
-		wait.Aborts = s.describeOwn(wait, failure, "has aborted several transactions in a row", failure.describeTopics())
-	}
-}
-
-// describeOwn says what is wrong with a group's own application. more may be empty.
-func (s *evaluation) describeOwn(stop, failure *Condition, wrong, more string) string {
-	link := "By its name, the group may belong to it. "
-	if s.ApplicationOfGroup(stop.Group) == failure.Application {
-		link = "The group is declared as a part of it. "
-	}
-	return strings.TrimSpace("The application " + labelText(failure.Application) + " " + wrong + ". " + link + more)
+	stop.Detail = strings.TrimSpace(stop.Detail + " " + failure.describeTopics())
 }
 
 // ownFailure returns the NotCommitting of a stopped group's application, if that is among some applications.

@@ -49,7 +49,7 @@ func findStopped(s *evaluation) {
 		if stopped := rows(h.TopicView, func(row *lag.GroupPartitionView) bool { return s.commitIsLate(h, row) }); len(stopped) > 0 {
 			c := s.ofStop(h, stopped, suspects[h.Group])
 			// Until the ticket, a report does not accuse a group that may store its offsets elsewhere.
-			c.Excused = neverCommitted(h.GroupView) && !c.Due() && c.For < s.ticketAfter(h)-s.policy.StillAfter
+			c.Excused = NeverCommitted(h.GroupView) && !c.Due() && c.For < s.ticketAfter(h)-s.policy.StillAfter
 			stop := s.put(c)
 			s.joinProducer(stop, h.GroupView)
 			s.excuseUnmeasured(h, stop)
@@ -70,7 +70,7 @@ func findStopped(s *evaluation) {
 // excuseUnmeasured keeps reports from accusing a group that may just commit rarely, until its wait is as long as
 // that of a ticket. The age of its next record counts too, so that a brief diagnosis finds an old stop.
 func (s *evaluation) excuseUnmeasured(h *history.Subject, stop *Condition) {
-	hasCause := stop.Producer != "" || stop.Aborts != "" || h.GroupView.Members.OrZero() > 0 && AllUnassigned(stop.Rows)
+	hasCause := stop.Producer != "" || s.ownFailure(stop, &s.aborting) != nil || h.GroupView.Members.OrZero() > 0 && AllUnassigned(stop.Rows)
 	if !h.TopicView.Expectation.Unmeasured || hasCause || stop.Excused || stop.Due() {
 		return
 	}
@@ -91,7 +91,7 @@ func (s *evaluation) commitIsLate(h *history.Subject, row *lag.GroupPartitionVie
 
 // ignoresRecord reports whether a partition has a record that its group does not read.
 func ignoresRecord(g *lag.GroupView, row *lag.GroupPartitionView) bool {
-	if neverCommitted(g) {
+	if NeverCommitted(g) {
 		return row.RecordSeen && shouldRun(g)
 	}
 	switch row.State {
@@ -133,26 +133,21 @@ func (s *evaluation) ofStop(h *history.Subject, stopped []*lag.GroupPartitionVie
 	if h.GroupView.Duty == lag.DutyLapsed && !s.mature(h.GroupView) {
 		c.Handover.Unlearned = handover.Lapsed
 	}
+	if suspect != nil {
+		c.Changelog = suspect.Subject
+	}
 	switch {
 	case h.TopicView.Readership == lag.ReadershipStuck:
-		c.hint("It had stopped before the topic lost its member. Kafka may have removed a listener that exceeded max.poll.interval.ms.")
 		c.Handover.Unlearned = cmp.Or(c.Handover.Unlearned, handover.Unassigned)
-	case suspect != nil:
-		c.hint("There is a hanging transaction on " + suspect.Topic + "-" + suspect.Partition + ". The application may be waiting for it, to restore that changelog.")
-	case neverCommitted(h.GroupView):
-		c.hint(neverCommittedHint(h.GroupView))
-	case h.GroupView.Members.OrZero() > 0 && AllUnassigned(stopped):
-		c.hint("No member is assigned these partitions. Its subscription may match nothing, or its metadata may be outdated.")
-	case OneRecordBehind(h.GroupView, h.TopicView):
-		c.hint("It is exactly one record behind on every partition. If it commits the offset of its last record instead of the next one, fix the client or add it to groups.commits_last_record.")
-		if h.GroupView.Familiarity == lag.Learned || c.Due() {
-			c.Handover.Unlearned = handover.OneRecord.Of(h.Group)
-		}
+	case suspect != nil, h.GroupView.Members.OrZero() > 0 && AllUnassigned(stopped): // either explains a last record
+	case OneRecordBehind(h.GroupView, h.TopicView) && (h.GroupView.Familiarity == lag.Learned || c.Due()):
+		c.Handover.Unlearned = handover.OneRecord.Of(h.Group)
 	}
 	return c
 }
 
-func neverCommittedHint(g *lag.GroupView) string {
+// NeverCommittedHint says what it can mean that a group has no committed offset at all.
+func NeverCommittedHint(g *lag.GroupView) string {
 	return "It has never committed, and may be stuck on its first record. If it stores its offsets outside Kafka" + advice.MakeEphemeral(g.Application)
 }
 
@@ -161,8 +156,8 @@ func AllUnassigned(partitions []*lag.GroupPartitionView) bool {
 	return !slices.ContainsFunc(partitions, func(row *lag.GroupPartitionView) bool { return !row.Unassigned })
 }
 
-// neverCommitted reports whether a group has no committed offset at all.
-func neverCommitted(g *lag.GroupView) bool { return len(g.Topics)+len(g.ShareTopics) == 0 }
+// NeverCommitted reports whether a group has no committed offset at all.
+func NeverCommitted(g *lag.GroupView) bool { return len(g.Topics)+len(g.ShareTopics) == 0 }
 
 // oldestLag returns the greatest LSO lag in time of some partitions, or 0 if none is known.
 func oldestLag(waiting []*lag.GroupPartitionView) (oldest time.Duration) {

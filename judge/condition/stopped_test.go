@@ -2,7 +2,6 @@ package condition
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -78,8 +77,8 @@ func TestAHangOnItsChangelogIsTheProbableCause(t *testing.T) {
 		view, hang := readerView(late(lag.StateStopped, 5, 0)), stalledView(0, 1, 5, hour, &lag.Blocker{Verdict: c.verdict})
 		hang.Topics[0].Name = c.topic
 		view.Topics = append(hang.Topics, view.Topics...)
-		if hint := NewTracker(Policy{}).Judge(view).Find(Stopped, reader).Hint; strings.Contains(hint, c.topic+"-0") != c.want {
-			t.Errorf("%+v: %q", c, hint)
+		if got := NewTracker(Policy{}).Judge(view).Find(Stopped, reader).Changelog; (got == OfPartition(c.topic, 0)) != c.want {
+			t.Errorf("%+v: %+v", c, got)
 		}
 	}
 }

@@ -30,6 +30,7 @@ type Tracker struct {
 	first    time.Time
 	history  history.Store
 	logGap   LogGap
+	aborts   recentAborts
 	previous *Set // of the last view; nil before the first
 
 	pauses       map[pauseID]time.Time          // when each limit on a pause was last above 0
@@ -40,6 +41,7 @@ type Tracker struct {
 func NewTracker(policy Policy) *Tracker {
 	t := &Tracker{policy: policy.withDefaults(), episodes: make(map[key]*episode)}
 	t.pauses, t.applications = make(map[pauseID]time.Time), make(map[string]*learnedApplication)
+	t.aborts.byApplication = make(map[string]*abortRecord)
 	for _, kind := range Kinds() {
 		t.finders = append(t.finders, kind.finder())
 	}
@@ -59,7 +61,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 	}
 	t.history.Observe(view, t.policy.StillAfter)
 	t.logGap.observe(view)
-	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, episodes: t.episodes, previous: t.previous, set: &Set{
+	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, aborts: &t.aborts, episodes: t.episodes, previous: t.previous, set: &Set{
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
 		Retired: make(map[string]bool), Removals: slices.Clone(t.history.Removals), LogGap: t.logGap,
 	}}
@@ -74,6 +76,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 		}
 	}
 	if view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next
+		t.aborts.observe(s.View)
 		t.handOver(s)
 		for i, kind := range Kinds() {
 			s.kind = kind

@@ -1,6 +1,8 @@
 package condition
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/delay"
@@ -28,9 +30,21 @@ func (s *evaluation) lateForPage(h *history.Subject) time.Duration {
 	return s.lateAfter(h)
 }
 
+// ofStuck is ofRows with the evidence on why some partitions have waited.
+func (s *evaluation) ofStuck(h *history.Subject, affected []*lag.GroupPartitionView, wait time.Duration) Condition {
+	c := ofRows(h, affected)
+	c.Aborts = s.ownAborts(h, affected, wait)
+	// A member that runs between two stops changes its offsets in every sweep, and each text is a series.
+	moves := func(row *lag.GroupPartitionView) bool { return row.WaitingFor+row.UnassignedFor < s.policy.StillAfter }
+	if stuck := slices.DeleteFunc(slices.Clone(affected), moves); len(stuck) > 0 {
+		c.Stuck, c.Detail = stuck, strings.TrimSpace(Positions(stuck, maxPositions)+" "+members(h.GroupView, stuck))
+	}
+	return c
+}
+
 // ofWait returns the condition of partitions that have waited for too long.
 func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionView, wait time.Duration) Condition {
-	c, e := ofRows(h, affected), h.TopicView.Expectation
+	c, e := s.ofStuck(h, affected, wait), h.TopicView.Expectation
 	c.For = wait - s.policy.StillAfter
 	reason := delay.UsualWait
 	if e.Provisional {
@@ -43,7 +57,6 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 		c.Handover.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 	}
 	c.Handover.Pause = s.pauseOf(h, c.For, handover.PauseWithMembers, handover.PauseWithoutMembers)
-	s.nameAborts(&c)
 	switch {
 	case e.Provisional:
 		c.Detail += " Its usual wait is not known yet."

@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"strings"
 	"unicode"
 	"unicode/utf8"
 )
@@ -32,6 +33,23 @@ func Compare(group, application, transactionalID string) Likeness {
 		}
 	}
 	return likeness
+}
+
+// Ends returns the first and the last word of a name, whatever their case. Two generations of a group share one of
+// them, as shipping-blue does with shipping-green, and blue-shipping with green-shipping.
+func Ends(name string) (first, last string) {
+	var words []string
+	var before string
+	for stem := range stems(name) {
+		if word := strings.Trim(stem[len(before):], "-"); word != "" {
+			words = append(words, word)
+		}
+		before = stem
+	}
+	if len(words) == 0 {
+		return name, name
+	}
+	return words[0], words[len(words)-1]
 }
 
 // extends reports whether a name begins with the words of a stem. Case and the choice of separator do not matter.
