@@ -143,7 +143,7 @@ func TestAGroupsOwnHangComesBeforeItsRestart(t *testing.T) {
 		w.once(breaks-minute, func() { invoices.hang("billing-0") })
 	}}.checkReports(t, breaks+170*time.Second, map[string][]string{
 		"billing":  {"FINDINGS", "Hanging transaction billing-0", "a restart can lose committed records", "ALERTS", "KafkaTransactionHanging", "!and restart it"},
-		"shipping": {"take a thread dump and restart it", "!billing", "!commits rarely"},
+		"shipping": {"If that shows a hang, restart it", "!billing", "!commits rarely"},
 	})
 }
 
