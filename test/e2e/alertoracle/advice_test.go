@@ -142,7 +142,7 @@ func TestAGroupsOwnHangComesBeforeItsRestart(t *testing.T) {
 		orders.consumer("shipping", w.unless(at(plenty), at(frozen), breaks, never))
 		w.once(breaks-minute, func() { invoices.hang("billing-0") })
 	}}.checkReports(t, breaks+170*time.Second, map[string][]string{
-		"billing":  {"FINDINGS", "Hanging transaction billing-0", "a restart can lose committed records", "ALERTS", "KafkaTransactionHanging", "!and restart it"},
+		"billing":  {"FINDINGS", "Hanging transaction billing-0", "a restart can lose committed records", "ALERTS", "KafkaTransactionHanging", "!hang, restart it"},
 		"shipping": {"If that shows a hang, restart it", "!billing", "!commits rarely"},
 	})
 }

@@ -46,7 +46,7 @@ func TestAlertAndReportGiveTheSameFirstStep(t *testing.T) {
 				})
 			},
 			alert: "KafkaGroupStopped", step: []string{"added partitions", "--reset-offsets --to-earliest"},
-			command: "--topic orders:1 --to-earliest --dry-run", misdirected: "thread dump",
+			command: "--topic orders:1 --to-earliest --dry-run", misdirected: "restart it",
 		},
 		"a partition has no committed offset": {
 			setup: func(w *world) {
@@ -58,7 +58,34 @@ func TestAlertAndReportGiveTheSameFirstStep(t *testing.T) {
 				})
 			},
 			alert: "KafkaGroupStopped", step: []string{"auto.offset.reset is latest", "--reset-offsets --to-earliest"},
-			command: "--topic orders:1 --to-earliest --dry-run", misdirected: "thread dump",
+			command: "--topic orders:1 --to-earliest --dry-run", misdirected: "restart it",
+		},
+		"a record fails between commits": {
+			setup: func(w *world) {
+				w.busy("orders", 1).consumer("billing", w.unless(at(plenty), at(frozen), begins, never))
+				w.topic("bills", partitions)
+				p := w.initProducer("billing-0")
+				w.each(func() {
+					p.begin("bills")
+					p.write("bills")
+					p.end(w.now < begins || !w.every(minute))
+				})
+			},
+			alert: "KafkaGroupStopped", step: []string{"an exception that repeats at or after offset", "of partition 0"}, misdirected: "restart",
+		},
+		"a member of Kafka Streams commits nothing": {
+			setup: func(w *world) {
+				orders := w.busy("orders", 1)
+				g := orders.groupNamed("billing")
+				g.addMember("", "billing-StreamThread-1-consumer")
+				w.each(func() {
+					g.attend(true)
+					if w.now < begins {
+						g.seek(0, orders.end[0])
+					}
+				})
+			},
+			alert: "KafkaGroupStopped", step: []string{"Restoration in progress"}, misdirected: "restart it",
 		},
 		"a member locks out a consumer that assigns its partitions": {
 			setup: func(w *world) {
@@ -92,6 +119,9 @@ func TestAlertAndReportGiveTheSameFirstStep(t *testing.T) {
 				if !strings.Contains(due.Step, part) || !strings.Contains(remedy, part) {
 					t.Errorf("want %q in the alert's step %q and in the report's %q", part, due.Step, remedy)
 				}
+			}
+			if !strings.Contains(remedy, due.Cause()) {
+				t.Errorf("want the alert's cause %q in the report's %q", due.Cause(), remedy)
 			}
 			if text := due.Step + due.Detail + remedy; strings.Contains(text, c.misdirected) {
 				t.Errorf("want no %q in %q", c.misdirected, text)
