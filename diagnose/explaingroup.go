@@ -107,7 +107,7 @@ func (r *reporter) alertOnWait(f *Group) *alert.Alert {
 func (r *reporter) explainCause(f *Group) {
 	switch a := r.alertOnWait(f); {
 	case a == nil:
-	case f.Kind == KindStopped && a.Finding != "":
+	case a.Finding != "" && (f.Kind == KindStopped || f.Kind == KindLost):
 		f.meaning("%s", a.Cause())
 		if c := r.judged.Find(a.Kind, a.Subject); c != nil && len(c.Stuck) > 0 {
 			f.meaning("%s", condition.Positions(c.Stuck, maxPositions))

@@ -77,7 +77,7 @@ func TestAlertAndReportGiveTheSameFirstStep(t *testing.T) {
 			setup: func(w *world) {
 				orders := w.busy("orders", 1)
 				g := orders.groupNamed("billing")
-				g.addMember("", "billing-StreamThread-1-consumer")
+				g.heartbeat(g.addMember(pod(0), "billing-StreamThread-1-consumer"))
 				w.each(func() {
 					g.attend(true)
 					if w.now < begins {
