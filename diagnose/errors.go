@@ -111,7 +111,7 @@ func (r *reporter) collectionErrors() {
 		apiNotNeeded := known && gap.harmless && !r.hidesVerdict(m.API)
 		r.omit(NotChecked{
 			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
-			Harmless: apiNotNeeded || r.selected.elsewhere(m.Resource),
+			Harmless: apiNotNeeded || r.selected.elsewhere(m.Resource) || r.unrelatedError(m.Resource),
 		})
 	}
 	for _, g := range r.Groups {

@@ -155,9 +155,10 @@ func TestReportsClaimOnlyWhatWasSeen(t *testing.T) {
 			says:   []string{"HEALTHY"},
 			avoids: []string{"downstream"},
 		},
-		"a group with nothing to read may lack input": {
-			scene: besideBlocked(10586, lag.StateCaughtUp),
-			says:  []string{"UNKNOWN", "may be downstream of the blocked group shipping"},
+		"nor does a group whose topic no transaction has written": {
+			scene:  besideBlocked(10586, lag.StateCaughtUp),
+			says:   []string{"HEALTHY"},
+			avoids: []string{"downstream"},
 		},
 		"two brokers cannot create the transaction log": {scene: withoutStateTopic(2), says: []string{"only 2 brokers", replicationFactor}},
 		"three brokers can":                             {scene: withoutStateTopic(3), avoids: []string{replicationFactor}},

@@ -60,6 +60,9 @@ func (r *reporter) describeOutage() {
 		}
 	case outages.Fault == nil && len(checks) > 0:
 		last := checks[len(checks)-1]
+		if last.Result() == lag.OutageChecking && r.Narrowed() && r.firstConnected(last.PendingTopics) == "" {
+			return // the check waits only for other topics
+		}
 		result := "exactly-once after the last outage: " + string(last.Result())
 		out.Summary += "; " + result
 		meaning := checkResults[last.Result()]

@@ -188,6 +188,8 @@ type reporter struct {
 	consumed map[condition.Subject]bool
 	// relatedIDs holds the transactional IDs to which the selected groups' alerts refer, once they were needed.
 	relatedIDs map[string]bool
+	// writers holds the selected producers, once they were needed.
+	writers []selectedProducer
 	// lostMarkers names a transaction that has lost a marker, by its ID and by its application.
 	lostMarkers map[string]string
 	// alerting holds the selection's alerts that have not ended, most urgent first.

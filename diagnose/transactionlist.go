@@ -104,7 +104,8 @@ func (r *reporter) noteLostMarker(topic string, p *lag.PartitionView) {
 // selectsBlocked reports whether a blocked partition belongs to the selection: by its topic, by the
 // producer that blocks it, or by a group that needs it.
 func (r *reporter) selectsBlocked(topic string, p *lag.PartitionView) bool {
-	byProducer := r.namesHolder(p) || r.ofSelectedGroup(p.Blocker.TransactionalID)
+	foreign := p.Blocker.Verdict == lag.Ownerless && p.Blocker.TransactionalID == "" && r.writesOnlyElsewhere(topic)
+	byProducer := r.namesHolder(p) && !foreign || r.ofSelectedGroup(p.Blocker.TransactionalID)
 	return r.selected.HasWholeTopic(topic) || byProducer || r.reads(topic, p.Number) || r.storesSelectedOffsets(topic, p.Number)
 }
 

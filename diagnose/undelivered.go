@@ -13,6 +13,12 @@ import (
 
 // selectsEnded reports whether an ended hang belongs to the selection.
 func (r *reporter) selectsEnded(e lag.EndedHang) bool {
+	if r.selected.HasWholeTopic(e.Topic) || r.reads(e.Topic, outage.AnyPartition) {
+		return true
+	}
+	if e.TransactionalID == "" && e.Application == "" && r.writesOnlyElsewhere(e.Topic) {
+		return false
+	}
 	if len(r.producers()) > 0 {
 		application := e.Application
 		if p := r.partition(e.Topic, e.Partition); application == "" && p != nil {
@@ -22,7 +28,7 @@ func (r *reporter) selectsEnded(e lag.EndedHang) bool {
 			return true
 		}
 	}
-	return r.mayName(e.TransactionalID) || r.selected.HasWholeTopic(e.Topic) || r.reads(e.Topic, outage.AnyPartition)
+	return r.mayName(e.TransactionalID)
 }
 
 // endedBehind returns the selected ended hangs behind a condition.
@@ -65,17 +71,30 @@ func (r *reporter) adviseOnDoubts(out *Condition, c *condition.Condition) {
 // unfinishedCheck returns why the check after an outage or a start keeps the selection from being healthy, or "".
 // An outage lists only its first doubts, so the others can be in any selection.
 func (r *reporter) unfinishedCheck() string {
-	selects := func(topic string) bool {
-		return r.selectsEnded(lag.EndedHang{Topic: topic, Partition: outage.AnyPartition})
+	const unfinished = "the check for lost transaction markers has not finished"
+	pending := r.view.PastLog.PendingTopics
+	for _, check := range r.view.OutageChecks {
+		pending = slices.Concat(pending, check.PendingTopics)
 	}
-	pending := func(check lag.OutageCheck) bool {
-		return check.Unlisted || slices.ContainsFunc(check.PendingTopics, selects)
-	}
-	switch past := r.view.PastLog; {
-	case slices.ContainsFunc(r.view.OutageChecks, pending), slices.ContainsFunc(past.PendingTopics, selects):
-		return "the check for lost transaction markers has not finished"
-	case past.State == lag.PastLogReading:
+	switch where := r.firstConnected(pending); {
+	case where != "" && r.Narrowed():
+		return unfinished + " in " + where
+	case where != "":
+		return unfinished
+	case slices.ContainsFunc(r.view.OutageChecks, func(check lag.OutageCheck) bool { return check.Unlisted }):
+		return unfinished + ": an outage has left unchecked records that the exporter cannot locate, and that may be in any topic"
+	case r.view.PastLog.State == lag.PastLogReading:
 		return "the exporter is still reading the transaction log of the hour before its start"
+	}
+	return ""
+}
+
+// firstConnected names the first of some topics that concerns the selection, and why. It is empty if none does.
+func (r *reporter) firstConnected(topics []string) string {
+	for _, topic := range topics {
+		if connection := r.connectionTo(topic); connection != "" {
+			return "topic " + quote.Name(topic) + ", " + connection
+		}
 	}
 	return ""
 }

@@ -44,6 +44,8 @@ type Watch struct {
 	// a denied Fetch is not repeated in every sweep.
 	unreadable map[string]bool
 	denials    recentDenials
+	// outputs is empty unless the watch is Unending. A single diagnosis sees too little to rule a topic out.
+	outputs lag.Outputs
 }
 
 // commitKey identifies a committed offset.
@@ -65,7 +67,7 @@ func NewWatch(o Options) *Watch {
 		o.Principal = func() string { return "User:NAME" }
 	}
 	o.AbandonedAfter = cmp.Or(o.AbandonedAfter, defaults.GroupSeen)
-	return &Watch{options: o, first: make(map[commitKey]observation), unreadable: make(map[string]bool), denials: make(recentDenials)}
+	return &Watch{options: o, first: make(map[commitKey]observation), unreadable: make(map[string]bool), denials: make(recentDenials), outputs: make(lag.Outputs)}
 }
 
 // Audited sets the report's audit. The default is the last view's.
@@ -100,10 +102,12 @@ func (w *Watch) See(result judge.Result) {
 			w.unreadable[topic] = true
 		}
 	}
-	if !w.options.Unending {
-		for i := range view.Groups {
-			w.recordFirst(&view.Groups[i])
-		}
+	if w.options.Unending {
+		w.noteOutputs(view)
+		return
+	}
+	for i := range view.Groups {
+		w.recordFirst(&view.Groups[i])
 	}
 }
 
@@ -112,7 +116,7 @@ func (w *Watch) See(result judge.Result) {
 func (w *Watch) Snapshot() *Watch {
 	own := *w
 	own.first, own.unreadable, own.notFound = maps.Clone(w.first), maps.Clone(w.unreadable), slices.Clone(w.notFound)
-	own.denials = maps.Clone(w.denials)
+	own.denials, own.outputs = maps.Clone(w.denials), maps.Clone(w.outputs)
 	return &own
 }
 

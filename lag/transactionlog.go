@@ -27,6 +27,8 @@ type TransactionRecord struct {
 	AbortedOn []string
 	// CommitsOffsets marks a PrepareCommit record that includes a partition of __consumer_offsets.
 	CommitsOffsets bool
+	// Outputs are those of a Prepare* record, and nil otherwise.
+	Outputs []Output
 }
 
 // TransactionResult is how a transaction ended.
@@ -91,6 +93,8 @@ type TransactionLog struct {
 	TakenOverIDs map[string]string
 	// Applications are the applications of all records, sorted.
 	Applications []string
+	// Outputs are those of the decided transactions.
+	Outputs Outputs
 }
 
 // Result returns the result of a Complete* record.
@@ -134,6 +138,8 @@ type PastLog struct {
 	TimedOut []EndedTransaction
 	// CommittedOffsets has the transactional IDs that have committed input offsets. Read it with View.OffsetUseOf.
 	CommittedOffsets map[string]bool
+	// Outputs are those of the transactions that were read since the previous view.
+	Outputs Outputs
 	// PendingTopics have aborted transactions that are still being examined.
 	PendingTopics []string
 	// Shortfall says what the exporter could not read or examine, or is empty.

@@ -21,6 +21,7 @@ type preparation struct {
 func (m logTracker) record(r *lag.TransactionRecord, log *lag.TransactionLog) {
 	p, prepared := m[r.ID]
 	if r.State.Preparing() {
+		log.Outputs.Add(lag.Writer{Application: r.Application, ID: r.ID}, r.Outputs...)
 		m[r.ID] = preparation{r.Partitions, r.AbortedOn}
 		return
 	}
@@ -70,7 +71,7 @@ func (t *Tracker) observeLog(view *lag.View, records []lag.TransactionRecord) {
 	if len(records) == 0 {
 		return
 	}
-	view.TransactionLog = &lag.TransactionLog{}
+	view.TransactionLog = &lag.TransactionLog{Outputs: make(lag.Outputs)}
 	for _, r := range t.takeovers.observe(records, view.Ended) {
 		addTakeover(view.TransactionLog, r)
 	}

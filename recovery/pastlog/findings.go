@@ -34,6 +34,9 @@ type findings struct {
 	completed map[string]lag.EndedTransaction
 	// committedOffsets has the transactional IDs that have committed input offsets.
 	committedOffsets map[string]bool
+	// outputs are those of the commits. applications has that of some of their IDs, because a match is slow.
+	outputs      lag.Outputs
+	applications map[string]string
 	// longest has the longest aborted transaction of each partition.
 	longest map[logread.TopicPartition]time.Duration
 	// uncleared has the number of commits that the oldest abort of each writer still lacks.
@@ -55,6 +58,7 @@ func newFindings(o Options, since time.Time) *findings {
 	return &findings{
 		Options: o, since: since, timedOut: make(map[string]lag.EndedTransaction), completed: make(map[string]lag.EndedTransaction),
 		longest: make(map[logread.TopicPartition]time.Duration), uncleared: make(map[writer]int), committedOffsets: make(map[string]bool),
+		outputs: make(lag.Outputs), applications: make(map[string]string),
 	}
 }
 
@@ -65,6 +69,7 @@ func (f *findings) add(t evidence.Transition) (more bool) {
 	switch {
 	case t.State == kmsg.TransactionStatePrepareCommit:
 		f.addOffsets(t)
+		f.addOutputs(t)
 		f.addCommit(t)
 	case t.State == kmsg.TransactionStateCompleteAbort && inPeriod:
 		f.noteTimeout(t)
@@ -81,6 +86,21 @@ func (f *findings) addOffsets(t evidence.Transition) {
 			f.committedOffsets[t.TransactionalID] = true
 		}
 	}
+}
+
+func (f *findings) addOutputs(t evidence.Transition) {
+	application, matched := f.applications[t.TransactionalID]
+	if !matched {
+		application = f.Application(t.TransactionalID)
+	}
+	if len(f.applications) < lag.MaxOffsetUses {
+		f.applications[t.TransactionalID] = application
+	}
+	var outputs []lag.Output
+	for _, topic := range t.Topics {
+		outputs = lag.AppendOutputs(outputs, topic.Topic, topic.Partitions)
+	}
+	f.outputs.Add(lag.Writer{Application: application, ID: t.TransactionalID}, outputs...)
 }
 
 func (f *findings) addCommit(t evidence.Transition) {

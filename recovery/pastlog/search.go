@@ -55,6 +55,7 @@ type search struct {
 	// The next view gets these.
 	timedOut  map[string]lag.EndedTransaction // by application
 	elections []Election
+	outputs   lag.Outputs
 }
 
 // An attempt schedules a read that can fail. The zero value is due.
@@ -125,6 +126,10 @@ func (s *search) share() logread.Budget { return s.budget / logread.Budget(len(s
 // addLog applies a read of one partition of the transaction log. What a failed read has found counts too.
 func (s *search) addLog(partition int32, f *findings) {
 	s.budget -= f.bytes
+	if s.outputs == nil {
+		s.outputs = make(lag.Outputs)
+	}
+	s.outputs.AddAll(f.outputs)
 	s.addCommittedOffsets(f.committedOffsets)
 	for _, e := range f.timedOut {
 		if e.Logged.After(s.timedOut[e.Application].Logged) {
@@ -196,6 +201,7 @@ func (s *search) report(o Options) (past lag.PastLog, elections []Election) {
 		past.Shortfall = s.shortfall()
 	}
 	clear(s.timedOut)
+	past.Outputs, s.outputs = s.outputs, nil
 	elections, s.elections = s.elections, nil
 	return past, elections
 }

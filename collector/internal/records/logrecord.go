@@ -31,6 +31,9 @@ func parseRecord(r logRecord) (record lag.TransactionRecord, topics []string, er
 	for i, topic := range value.Topics {
 		topics[i] = topic.Topic
 		record.Partitions += len(topic.Partitions)
+		if record.State.Preparing() {
+			record.Outputs = lag.AppendOutputs(record.Outputs, topic.Topic, topic.Partitions)
+		}
 	}
 	if record.State == lag.PrepareAbort {
 		record.AbortedOn = topics
