@@ -1,0 +1,40 @@
+package diagnose
+
+import (
+	"testing"
+	"time"
+
+	"github.com/lso-exporter/lso-exporter/lag"
+)
+
+func TestAnIncidentWithoutAnOwnerConcernsOnlyTheWritersOfItsTopic(t *testing.T) {
+	for name, incident := range map[string]func(*lag.View){
+		"an ownerless transaction": func(v *lag.View) {
+			b := blocker(lag.Ownerless, "", time.Hour)
+			b.TransactionalID = ""
+			held(v, "payments", 1, b)
+		},
+		"an ended hang": func(v *lag.View) {
+			v.EndedHangs = []lag.EndedHang{{Topic: "payments", Partition: 1, Result: lag.HangUnchecked, Since: v.Ended}}
+		},
+		"an unfinished check": func(v *lag.View) {
+			v.OutageChecks = []lag.OutageCheck{{Pending: 1, PendingTopics: []string{"payments"}}}
+		},
+		"a partition without a leader": func(v *lag.View) {
+			v.Missed = []lag.Miss{{Kind: lag.MissNoLeader, Resource: lag.Resource{Type: lag.ResourceTopic, Name: "payments"}, Count: 1}}
+		},
+	} {
+		for output, healthy := range map[string]bool{"orders": true, "payments": false, "": false} {
+			report := over(20*time.Minute, func(v *lag.View) {
+				incident(v)
+				partition(v, "orders", 0).HolderID = "invoicing-0"
+				if output != "" {
+					v.TransactionLog = &lag.TransactionLog{Outputs: lag.Outputs{{Application: "invoicing", ID: "invoicing-0"}: {{Topic: output}}}}
+				}
+			}).about(ofExporter).about(func(o *Options) { o.TransactionalIDs = []string{"invoicing-0"} }).watch().Report()
+			if (report.Status == Healthy) != healthy {
+				t.Errorf("%s, and the output %q: %s", name, output, report.Summary)
+			}
+		}
+	}
+}
