@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
@@ -28,45 +29,59 @@ func (w *Watch) noteOutputs(view *lag.View) {
 	}
 }
 
-// selectedProducer is a selected application or transactional ID.
-type selectedProducer struct {
-	name string // for a sentence
-	// topics is empty if it was not seen to write.
-	topics map[string]bool
+// Producer is a selected application or transactional ID. Only one of the two is set.
+type Producer struct {
+	lag.Writer
+	// Topics are those to which it was seen to write, sorted.
+	Topics []string
 }
 
-// selectedProducers returns the selected applications that have producers, and the selected transactional IDs.
-func (r *reporter) selectedProducers() []selectedProducer {
-	if r.writers != nil || !r.ofProducers() {
-		return r.writers
+// Name names the producer in a sentence.
+func (p Producer) Name() string {
+	if p.Application != "" {
+		return "application " + quote.Name(p.Application)
 	}
-	r.writers = []selectedProducer{}
+	return "transactional ID " + quote.Name(p.ID)
+}
+
+func (p Producer) unseen() bool { return len(p.Topics) == 0 }
+
+// selectedProducers returns the selected applications that have producers, and the selected transactional IDs.
+func (r *reporter) selectedProducers() (list []Producer) {
 	topicsOf := make(map[lag.Writer]map[string]bool)
-	add := func(kind, name string, key lag.Writer) {
-		if topicsOf[key] == nil {
-			topicsOf[key] = make(map[string]bool)
-			r.writers = append(r.writers, selectedProducer{kind + " " + quote.Name(name), topicsOf[key]})
+	add := func(w lag.Writer) {
+		if topicsOf[w] == nil {
+			topicsOf[w] = make(map[string]bool)
+			list = append(list, Producer{Writer: w})
 		}
 	}
 	for _, name := range r.producers() {
-		add("application", name, lag.Writer{Application: name})
+		add(lag.Writer{Application: name})
 	}
 	for _, id := range r.TransactionalIDs {
-		add("transactional ID", id, lag.Writer{ID: id})
+		add(lag.Writer{ID: id})
+	}
+	if len(list) == 0 {
+		return nil
 	}
 	for w, outputs := range r.outputs {
-		for _, topics := range []map[string]bool{topicsOf[lag.Writer{Application: w.Application}], topicsOf[lag.Writer{ID: w.ID}]} {
-			for n := 0; topics != nil && n < len(outputs); n++ {
-				topics[outputs[n].Topic] = true
+		for _, key := range []lag.Writer{{Application: w.Application}, {ID: w.ID}} {
+			if topics := topicsOf[key]; topics != nil && key != (lag.Writer{}) {
+				for _, o := range outputs {
+					topics[o.Topic] = true
+				}
 			}
 		}
 	}
-	return r.writers
+	for i := range list {
+		list[i].Topics = slices.Sorted(maps.Keys(topicsOf[list[i].Writer]))
+	}
+	return list
 }
 
 // writesOnlyElsewhere reports whether each selected producer was seen to write, and none to a topic.
 func (r *reporter) writesOnlyElsewhere(topic string) bool {
-	return !slices.ContainsFunc(r.selectedProducers(), func(p selectedProducer) bool { return len(p.topics) == 0 || p.topics[topic] })
+	return !slices.ContainsFunc(r.report.Producers, func(p Producer) bool { return p.unseen() || slices.Contains(p.Topics, topic) })
 }
 
 // connectionTo returns why the transactions of a topic concern the selection, or "" if they do not. The words
@@ -83,15 +98,15 @@ func (r *reporter) connectionTo(topic string) string {
 		}
 		return "on which a selected group has committed offsets"
 	}
-	producers := r.selectedProducers()
-	if at := slices.IndexFunc(producers, func(p selectedProducer) bool { return p.topics[topic] }); at >= 0 {
-		return "to which " + producers[at].name + " writes"
+	producers := r.report.Producers
+	if at := slices.IndexFunc(producers, func(p Producer) bool { return slices.Contains(p.Topics, topic) }); at >= 0 {
+		return "to which " + producers[at].Name() + " writes"
 	}
-	at := slices.IndexFunc(producers, func(p selectedProducer) bool { return len(p.topics) == 0 })
+	at := slices.IndexFunc(producers, Producer.unseen)
 	if at < 0 || r.heldByOthers(topic) {
 		return ""
 	}
-	return fmt.Sprintf("to which %s may write, as none of its transactions was seen", producers[at].name)
+	return fmt.Sprintf("to which %s may write, as none of its transactions was seen", producers[at].Name())
 }
 
 // heldByOthers reports whether some producer holds a partition of a topic, and the selection names none that may.

@@ -136,6 +136,8 @@ type Report struct {
 	// a pipeline could not be followed. Only a one-off diagnosis has them.
 	Downstream []Downstream `json:"downstream_groups,omitempty"`
 	Untraced   []Untraced   `json:"untraced_groups,omitempty"`
+	// Producers are the selected ones, for the status page.
+	Producers []Producer `json:"-"`
 	// Missing lists the missing ACLs.
 	Missing []Missing `json:"missing_rights"`
 	// NotRead lists the other collection errors.
@@ -188,8 +190,6 @@ type reporter struct {
 	consumed map[condition.Subject]bool
 	// relatedIDs holds the transactional IDs to which the selected groups' alerts refer, once they were needed.
 	relatedIDs map[string]bool
-	// writers holds the selected producers, once they were needed.
-	writers []selectedProducer
 	// lostMarkers names a transaction that has lost a marker, by its ID and by its application.
 	lostMarkers map[string]string
 	// alerting holds the selection's alerts that have not ended, most urgent first.
@@ -217,10 +217,12 @@ func (w *Watch) reporterWith(o Options) *reporter {
 	selected := o.In(w.last)
 	selected.limitDeclared(o.possibleGroups)
 	o.Selection = selected.named
-	return &reporter{Options: o, Watch: w, view: w.last, selected: selected, audited: cmp.Or(auditcheck.WithGroups(w.audit, w.last), w.last.Audit), named: make(map[groupOn]bool), report: &Report{
+	r := &reporter{Options: o, Watch: w, view: w.last, selected: selected, audited: cmp.Or(auditcheck.WithGroups(w.audit, w.last), w.last.Audit), named: make(map[groupOn]bool), report: &Report{
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
 		Conditions: []Condition{}, Groups: []Group{}, Missing: []Missing{}, NotRead: []NotChecked{},
 	}}
+	r.report.Producers = r.selectedProducers()
+	return r
 }
 
 // Report returns the report on the last view. It panics before the first See.

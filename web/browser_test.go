@@ -19,6 +19,7 @@ func TestInChromium(t *testing.T) {
 	mux := http.NewServeMux()
 	for name, exporter := range map[string][]Status{
 		"large": {statusOf(largeView())}, "services": {services}, "repaired": {repaired}, "down": {kafkaDown()}, "several": {services, repaired},
+		"recovered": {recovered()}, "odd": {statusOf(notUTF8View())},
 	} {
 		var clusters []Cluster
 		for _, s := range exporter {

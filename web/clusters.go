@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"errors"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -103,7 +102,7 @@ func (f fleet) serveReadiness(w http.ResponseWriter, _ *http.Request) {
 		if reason == "" {
 			status, word = http.StatusOK, "ready"
 		}
-		lines += "\n" + s.Cluster + ": " + cmp.Or(oneLine(reason), "ready")
+		lines += "\n" + s.Cluster + ": " + cmp.Or(inOneLine(reason), "ready")
 	}
 	plain(w, status, word+lines)
 }
@@ -138,5 +137,5 @@ func (f fleet) renderIndex(w http.ResponseWriter, r *http.Request) {
 		index.Rows = append(index.Rows, row{s.Cluster, "./clusters/" + url.PathEscape(s.Cluster) + page, s.snapshotOf(query).Status(), fresh})
 	}
 	index.Freshness = slices.MinFunc(index.Rows, func(a, b row) int { return cmp.Compare(a.CurrentFor, b.CurrentFor) }).freshness
-	render(w, "text/html; charset=utf-8", func(w io.Writer) error { return templates.ExecuteTemplate(w, "clusters.html", index) })
+	renderHTML(w, http.StatusOK, "clusters.html", index)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yuin/goldmark/v2/ast"
 	"github.com/yuin/goldmark/v2/extension"
+	extensionast "github.com/yuin/goldmark/v2/extension/ast"
 	"github.com/yuin/goldmark/v2/parser"
 	"github.com/yuin/goldmark/v2/renderer/html"
 	"github.com/yuin/goldmark/v2/text"
@@ -91,6 +92,8 @@ func manualHTML(file string, source []byte) (template.HTML, error) {
 			n.SetAttribute("id", text.NewMultiLineValue(anchor(heading), text.IdentityDecoder))
 		case *ast.Link:
 			n.Destination = text.NewSingleLineValue(resolveLink(file, n.Destination.Value(source)), text.IdentityDecoder)
+		case *extensionast.Table:
+			labelCells(n, source)
 		case *ast.RawHTML:
 			if n.Value.Value(source) == "<br>" { // a table cell has no other way to break a line
 				n.Parent().InsertBefore(n, lineBreak())
@@ -106,6 +109,30 @@ func manualHTML(file string, source []byte) (template.HTML, error) {
 	var body strings.Builder
 	err = html.New(html.WithExtensions(tables)).Render(&body, source, document)
 	return template.HTML(body.String()), err
+}
+
+// labelCells gives each cell the heading of its column, because a phone shows the cells of a row below each
+// other. A table of two columns fits as it is.
+func labelCells(table ast.Node, source []byte) {
+	const columnsThatFit = 2
+	var headings []string
+	var cells []ast.Node
+	_ = ast.Walk(table, func(node ast.Node, entering bool) (ast.WalkStatus, error) { // it returns no error
+		if cell, isCell := node.(*extensionast.TableCell); isCell && entering {
+			if _, isHeading := cell.Parent().(*extensionast.TableHeader); isHeading {
+				headings = append(headings, strings.ReplaceAll(text.NewLinesFromSegments(cell.Source()).Str(source), "`", ""))
+			} else {
+				cells = append(cells, cell)
+			}
+		}
+		return ast.WalkContinue, nil
+	})
+	if len(headings) <= columnsThatFit {
+		return
+	}
+	for n, cell := range cells {
+		cell.SetAttribute("data-label", text.NewMultiLineValue(headings[n%len(headings)], text.IdentityDecoder))
+	}
 }
 
 func lineBreak() ast.Node {

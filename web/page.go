@@ -34,6 +34,7 @@ type page struct {
 	Status    api.Status
 	Report    *diagnose.Report // of the selection; nil without fresh data
 	Headline  string
+	Failures  []string // the brokers' errors, if the headline introduces several
 	Notes     []string
 	Query     api.Query
 	View      string
@@ -47,7 +48,8 @@ type page struct {
 	Alerts       []diagnose.AlertGroup
 	MoreAlerts   int
 	FiringNote   string
-	Blockers     []api.Transaction
+	Blockers     []blocker
+	Producers    []producer
 	Findings     []diagnose.Group
 	Conditions   []diagnose.Condition // of the subject, that no finding or table explains
 	Charts       []*chart
@@ -84,6 +86,8 @@ func (s *Status) newPage(values url.Values) (*page, error) {
 	if data.NotReady == "" {
 		p.Headline = data.Report.Headline
 		p.Notes = data.Report.Notes
+	} else if reason := NotReady(s.View(), s.Now()); reason != "" {
+		p.Headline, p.Failures = splitReason(reason)
 	}
 	if n, err := strconv.Atoi(values.Get("refresh")); err == nil && n >= 1 && n <= 3600 {
 		p.Refresh = n
@@ -126,6 +130,7 @@ func (p *page) load(data api.Snapshot) error {
 		loadTable(p, &p.Partitions, "partitions", p.Subject != "" || p.Query.Search != "", data.Partitions))
 	if p.Subject != "" && p.View == "" {
 		p.loadDetails()
+		p.Producers = producersOf(data.View, data.Report, data.Selection.In(data.View))
 	}
 	return err
 }
@@ -153,7 +158,9 @@ func (p *page) loadFindings() {
 // loadDetails explains the first transactions of a selection, and draws the lag of its first groups.
 func (p *page) loadDetails() {
 	if p.Transactions != nil {
-		p.Blockers = p.Transactions.Items[:min(maxBlockers, len(p.Transactions.Items))]
+		for _, t := range p.Transactions.Items[:min(maxBlockers, len(p.Transactions.Items))] {
+			p.Blockers = append(p.Blockers, blocker{t, p.links})
+		}
 	}
 	if p.Groups == nil || p.Exporter.Recent == nil {
 		return
@@ -163,6 +170,12 @@ func (p *page) loadDetails() {
 			p.Charts = append(p.Charts, c)
 		}
 	}
+}
+
+// blocker is a transaction that a page explains.
+type blocker struct {
+	api.Transaction
+	links
 }
 
 // table is one page of a list, with its links.

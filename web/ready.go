@@ -61,6 +61,21 @@ func NotReady(view *lag.View, now time.Time) string {
 	return ""
 }
 
+// splitReason returns the first line of a result of NotReady, and the errors below it.
+func splitReason(reason string) (title string, failures []string) {
+	lines := strings.Split(reason, "\n")
+	for _, line := range lines[1:] {
+		failures = append(failures, oneLine(line))
+	}
+	return oneLine(lines[0]), failures
+}
+
+// inOneLine returns a result of NotReady with semicolons between its errors.
+func inOneLine(reason string) string {
+	title, failures := splitReason(reason)
+	return strings.TrimSpace(title + " " + strings.Join(failures, "; "))
+}
+
 // indented formats text to follow a colon: on the same line, or indented below if it
 // has several lines.
 func indented(text string) string {

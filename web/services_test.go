@@ -11,6 +11,7 @@ import (
 	"github.com/lso-exporter/lso-exporter/diagnose/setup"
 	"github.com/lso-exporter/lso-exporter/judge"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/web/incident"
 )
 
 // Names that differ only at their end.
@@ -75,6 +76,9 @@ func servicesView() *lag.View {
 	v.TransactionLog = &lag.TransactionLog{Ended: []lag.EndedTransaction{
 		{Application: "carrier-sync", ID: "carrier-sync-0", Result: lag.TimedOut, Timeout: time.Minute, AbortedOn: []string{"shipments"}},
 	}}
+	v.TransactionLog.Outputs = lag.Outputs{{Application: "invoicing", ID: "invoicing-0"}: {{Topic: "sent"}}}
+	v.TransactionalIDs = lag.Known([]lag.IDCount{{State: lag.CompleteCommit, Application: "invoicing", Count: 2}})
+	v.OutageChecks = []lag.OutageCheck{{ID: 1, Pending: 1, Open: 1, PendingTopics: []string{"ledger"}}}
 	return v
 }
 
@@ -95,8 +99,38 @@ func longWatched(view *lag.View) Status {
 
 // kafkaDown returns the status of an exporter whose last sweep reached no broker.
 func kafkaDown() Status {
-	view := &lag.View{Ended: now, Period: 10 * time.Second, Failure: "connection refused"}
+	view := &lag.View{Ended: now, Period: 10 * time.Second, Failure: "kafka-1:9092: connection refused\nkafka-2:9092: i/o timeout"}
 	s := statusOf(view)
 	s.Setup = func(context.Context) *setup.Report { return (&setup.Facts{View: view}).Report() }
 	return s
+}
+
+// recovered returns the status of an exporter that has just seen a hang end, and before it a stop without an alert.
+func recovered() Status {
+	watch := diagnose.NewWatch(diagnose.Options{Bootstrap: "kafka-1:9092", Unending: true, HeldAfter: 10 * time.Second, StillAfter: time.Minute})
+	j, history, view := judge.New(judge.Options{}), new(incident.History), aView()
+	for ago := 15 * time.Minute; ago >= 0; ago -= view.Period {
+		earlier := aView()
+		earlier.Started, earlier.Ended = view.Started.Add(-ago), view.Ended.Add(-ago)
+		switch {
+		case ago > 12*time.Minute:
+			earlier.Groups[0] = groupOn("billing", "orders", lag.StateStopped, 9000, 9000)
+		case ago > 0 && ago < 10*time.Minute:
+			hold(earlier, "import-7")
+		}
+		result := j.Next(earlier)
+		watch.See(result)
+		history.Observe(result, time.Minute)
+	}
+	s := statusOf(view)
+	s.Report, s.ReportOn, s.Incidents = sync.OnceValue(watch.Report), watch.ReportOn, history.List
+	return s
+}
+
+// notUTF8View has a group and a transactional ID whose names are not UTF-8.
+func notUTF8View() *lag.View {
+	v := aView()
+	hold(v, "import-\xff")
+	v.Groups = []lag.GroupView{groupOn("caf\xe9", "orders", lag.StateStopped, 9000, 20377)}
+	return v
 }

@@ -144,7 +144,7 @@ func (s *Status) snapshot() api.Snapshot { return s.snapshotOf(nil) }
 func (s *Status) snapshotOf(query url.Values) api.Snapshot {
 	selection := s.selectionOf(query)
 	view, report, now := s.View(), s.reportOn(selection), s.Now()
-	snapshot := api.Snapshot{Selection: selection, NotReady: oneLine(NotReady(view, now))}
+	snapshot := api.Snapshot{Selection: selection, NotReady: inOneLine(NotReady(view, now))}
 	if view != nil {
 		snapshot.Applications = view.Applications
 	}
@@ -198,11 +198,23 @@ func (s *Status) servePage(w http.ResponseWriter, r *http.Request) {
 func (s *Status) renderPage(w http.ResponseWriter, r *http.Request, checked *setup.Report) {
 	p, err := s.newPage(r.URL.Query())
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
+		refusePage(w, r.URL.Query(), err)
 		return
 	}
 	p.Setup = checked
-	render(w, "text/html; charset=utf-8", func(w io.Writer) error { return templates.ExecuteTemplate(w, "status.html", p) })
+	renderHTML(w, http.StatusOK, "status.html", p)
+}
+
+// refusePage says what is wrong with a page's parameters, and links to the page of its selection.
+func refusePage(w http.ResponseWriter, query url.Values, err error) {
+	instead := links{query}
+	for _, key := range []string{"sort", "page", "limit", "q"} {
+		instead = instead.with(key, "")
+	}
+	renderHTML(w, http.StatusBadRequest, "refused.html", struct {
+		links
+		Reason, Instead string
+	}{instead, err.Error(), instead.With("view", "")})
 }
 
 func (s *Status) serveSetup(w http.ResponseWriter, r *http.Request) {

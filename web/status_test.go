@@ -157,7 +157,7 @@ func TestStatusPage(t *testing.T) {
 			if w.Code != http.StatusOK {
 				t.Fatalf("status %d", w.Code)
 			}
-			golden.Check(t, "testdata/status-"+name+".html", strings.NewReplacer(statusStyle, "", freshnessScript, "").Replace(w.Body.String()))
+			golden.Check(t, "testdata/status-"+name+".html", strings.NewReplacer(statusStyle, "", pageScript, "").Replace(w.Body.String()))
 			for _, fault := range harm(w.Body.String()) {
 				t.Error(fault)
 			}
@@ -175,7 +175,7 @@ var (
 // template, and links that lead outside the exporter and its documentation.
 func harm(page string) (faults []string) {
 	fault := func(format string, a ...any) { faults = append(faults, fmt.Sprintf(format, a...)) }
-	page = strings.Replace(page, "<script>"+freshnessScript+"</script>", "", 1)
+	page = strings.Replace(page, "<script>"+pageScript+"</script>", "", 1)
 	before, rest, _ := strings.Cut(page, "<style>")
 	_, after, found := strings.Cut(rest, "</style>")
 	if !found {
@@ -199,7 +199,7 @@ func harm(page string) (faults []string) {
 					fault("the page leads to %s", a[2])
 				}
 			case "class", "lang", "charset", "name", "content", "rel", "role", "type", "value", "placeholder", "id", "hidden",
-				"aria-label", "aria-sort", "aria-current", "aria-hidden", "data-refresh", "data-current-ms", "data-key", "data-label", "colspan", "x", "width", "height":
+				"aria-label", "aria-sort", "aria-current", "aria-hidden", "data-refresh", "data-current-ms", "data-key", "data-label", "colspan", "tabindex", "x", "width", "height":
 			default:
 				fault("the page has the attribute %s", a[0])
 			}
@@ -317,7 +317,7 @@ func TestAStepShowsItsCommandSeparately(t *testing.T) {
 	if err := templates.ExecuteTemplate(&page, "advice", advice); err != nil {
 		t.Fatal(err)
 	}
-	if want := "<li>Try this.<pre>repair --topic &#39;&lt;t&gt;&#39;</pre></li><li>Wait.</li>"; !strings.Contains(page.String(), want) {
+	if want := "<li>Try this.<div class=\"command\"><pre tabindex=\"0\">repair --topic &#39;&lt;t&gt;&#39;</pre><button type=\"button\">Copy</button></div></li><li>Wait.</li>"; !strings.Contains(page.String(), want) {
 		t.Errorf("the page lacks %s:\n%s", want, &page)
 	}
 }

@@ -1,12 +1,14 @@
 package web
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/base64"
 	"fmt"
 	"html/template"
+	"net/http"
 	"strings"
 	"time"
 
@@ -24,10 +26,14 @@ var (
 	statusStyle string
 	//go:embed templates/freshness.js
 	freshnessScript string
+	//go:embed templates/copy.js
+	copyScript string
+
+	pageScript = freshnessScript + copyScript
 
 	templates = template.Must(template.New("").Funcs(template.FuncMap{
 		"style":    func() template.CSS { return template.CSS(statusStyle) },
-		"script":   func() template.JS { return template.JS(freshnessScript) },
+		"script":   func() template.JS { return template.JS(pageScript) },
 		"views":    func() []string { return views },
 		"number":   func(n int) string { return known(&n) },
 		"members":  known[int],
@@ -51,8 +57,20 @@ var (
 
 	// statusPolicy allows only the page's own style and script, by their hashes, and the manual's pictures.
 	statusPolicy = fmt.Sprintf("default-src 'none'; style-src %s; script-src %s; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",
-		hashSource(statusStyle), hashSource(freshnessScript))
+		hashSource(statusStyle), hashSource(pageScript))
 )
+
+// renderHTML sends a page. Names from Kafka can have any bytes, and not every place quotes them.
+func renderHTML(w http.ResponseWriter, status int, name string, data any) {
+	var page bytes.Buffer
+	if err := templates.ExecuteTemplate(&page, name, data); err != nil {
+		http.Error(w, "failed to render the response", http.StatusInternalServerError) // the error could hold a secret
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
+	_, _ = w.Write(bytes.ToValidUTF8(page.Bytes(), []byte("\uFFFD"))) // fails only if the client has gone
+}
 
 func hashSource(text string) string {
 	hash := sha256.Sum256([]byte(text))

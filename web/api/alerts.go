@@ -10,7 +10,7 @@ var alertOrders = orders[diagnose.Alert]{
 // FindAlerts returns the alerts that a search matches, most urgent first.
 func (s Snapshot) FindAlerts(q Query) (items []diagnose.Alert) {
 	for _, a := range s.Alerts {
-		if q.finds(a.Name, a.State, a.Group, partitionName(a.Topic, a.Partition), a.Application, a.TransactionalID) {
+		if q.finds(a.Name, a.Severity, a.State, a.Team, a.Group, partitionName(a.Topic, a.Partition), a.Application, a.TransactionalID) {
 			items = append(items, a)
 		}
 	}

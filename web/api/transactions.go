@@ -86,7 +86,7 @@ func (s Snapshot) Incidents(q Query) (*Page[incident.Incident], error) {
 func (q Query) findsIncident(i *incident.Incident) bool {
 	findsPartition := func(p incident.Partition) bool { return q.finds(partitionName(p.Topic, &p.Partition)) }
 	findsAlert := func(a incident.Alert) bool {
-		return q.finds(a.Name, a.Severity, a.Group, partitionName(a.Topic, a.Partition), a.Application, a.TransactionalID)
+		return q.finds(a.Name, a.Severity, a.Team, a.Group, partitionName(a.Topic, a.Partition), a.Application, a.TransactionalID)
 	}
 	findsStop := func(s incident.Stop) bool { return q.finds(s.Group, s.Topic, s.Application, lag.StateStopped.String()) }
 	return q.finds(i.TransactionalID, string(i.Verdict)) || q.finds(groupsOf(i)...) || q.finds(i.FailedIDs...) || q.finds(i.FailedTopics...) ||

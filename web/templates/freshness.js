@@ -33,7 +33,7 @@ function check() {
  */
 function controls(root) {
   const named = new Map();
-  for (const element of root.querySelectorAll("a, details, summary, .scroll")) {
+  for (const element of root.querySelectorAll("a, button, pre, details, summary, .scroll")) {
     let key = [element.closest(".scroll")?.id, element.closest("[data-key]")?.dataset.key, element.getAttribute("href") ?? element.tagName].join("\n");
     while (named.has(key)) key += "\n";
     named.set(key, element);

@@ -324,3 +324,105 @@ onEachScreen("the navigation links the manual, and a pending alert its runbook",
   await follow(page, "header nav a:text('Manual')");
   assert.match(page.url(), /README\.md$/);
 });
+
+onEachScreen("a healthy application shows its producer, beside another team's hang", async (page) => {
+  await page.goto("/services/?transaction=invoicing-0");
+  assert.doesNotMatch(await page.innerText("main"), /lost transaction markers/);
+  await page.goto("/services/?application=invoicing");
+  assert.match(await page.innerText(".answer"), /^HEALTHY/);
+  assert.deepEqual(await texts(page, "main dd"), ["sent", "2 CompleteCommit", "invoicing (not part of this result)"]);
+  await shot(page, "healthy-application");
+});
+
+onEachScreen("what has ended says so, and when", async (page) => {
+  await page.goto("/recovered/");
+  await shot(page, "recovered");
+  assert.deepEqual(await texts(page, "article b"), ["Ended: KafkaTransactionHanging on orders-0"]);
+  const [hang, stop] = await texts(page, "#incidents [data-label=End]");
+  assert.match(hang, /^2026-11-30 11:59:57 UTC/);
+  assert.match(stop, /^2026-11-30 11:47:57 UTC\s*after 3 m: group recovered/);
+});
+
+onEachScreen("the notice never hides the focus", async (page) => {
+  await page.goto("/services/");
+  await page.clock.runFor(28 * second);
+  for (let left = await page.locator("a:visible, button:visible, pre:visible, summary").count(); left > 0; left--) {
+    await page.keyboard.press("Tab");
+    const hidden = await page.evaluate(() => {
+      const { top, bottom, height } = document.activeElement.getClientRects()[0];
+      return Math.min(bottom, top + Math.min(height, 20)) > document.querySelector("#old").getBoundingClientRect().top && document.activeElement.textContent;
+    });
+    assert.equal(hidden, false);
+  }
+  await shot(page, "focus", false);
+});
+
+for (const clipboard of ["with", "without"]) {
+  onEachScreen(`a command takes the focus, and is copied ${clipboard} the clipboard object`, async (page) => {
+    await page.goto("/services/?transaction=ledger-writer-1&refresh=10");
+    await page.evaluate((hide) => {
+      window.board = navigator.clipboard;
+      if (hide) Object.defineProperty(navigator, "clipboard", { value: undefined });
+      return board.writeText("");
+    }, clipboard === "without");
+    const command = page.locator("pre").first();
+    await command.focus();
+    await refresh(page);
+    assert.ok(await command.evaluate((element) => element === document.activeElement), "the command has no focus");
+    await page.keyboard.press("Tab");
+    await page.keyboard.press("Enter");
+    await page.getByRole("button", { name: "Copied" }).waitFor();
+    assert.equal(await page.evaluate(() => board.readText()), await command.textContent());
+    await shot(page, "copied");
+    await refresh(page);
+    await mustBeCurrent(page);
+  }, { permissions: ["clipboard-read", "clipboard-write"] });
+}
+
+onEachScreen("the meaning of a metric or an alert is on the screen", async (page) => {
+  for (const name of ["metrics", "alerts"]) {
+    await page.goto(`/services/reference/${name}.md`);
+    assert.equal(await page.$$eval("td", (cells) => cells.filter((cell) => cell.getBoundingClientRect().right > innerWidth).length), 0, name);
+    await page.locator("table:has(th:nth-child(4))").first().evaluate((table) => table.scrollIntoView());
+    await shot(page, `manual-${name}`, false);
+  }
+});
+
+onEachScreen("every link to a status page keeps the refresh", async (page) => {
+  for (const query of ["", "&transaction=ledger-writer-1", "&group=audit", "&application=invoicing"]) {
+    await page.goto(`/services/?refresh=10${query}`);
+    const dropping = await page.$$eval("a[href^='?']", (links) => links.filter((a) => !a.search.includes("refresh=10")).map((a) => a.textContent));
+    assert.deepEqual(dropping, ["Stop refreshing"], query);
+  }
+});
+
+onEachScreen("search finds alerts by their severity", async (page) => {
+  await page.goto("/services/");
+  const critical = await page.locator("article.critical").count();
+  await search(page, "critical");
+  assert.equal(await page.locator("article.critical").count(), critical);
+  assert.equal(await page.locator("article.warning").count(), 0);
+});
+
+onEachScreen("a mistyped parameter gives a page with a way back", async (page) => {
+  for (const [query, reason] of [["view=grups", /invalid view.*groups/], ["view=groups&sort=lag", /invalid sort.*hwm_lag/]]) {
+    assert.equal((await page.goto(`/services/?group=audit&${query}`)).status(), 400);
+    assert.match(await page.innerText(".answer"), reason);
+    await shot(page, "mistyped");
+    await follow(page, "main a");
+    assert.equal(await page.textContent(".subject"), "group audit");
+  }
+});
+
+onEachScreen("each broker's error has its own line", async (page) => {
+  await page.goto("/down/");
+  assert.deepEqual(await texts(page, "main li"), ["kafka-1:9092: connection refused", "kafka-2:9092: i/o timeout"]);
+  await shot(page, "down");
+});
+
+onEachScreen("a page is UTF-8 even if a name is not", async (page) => {
+  for (const query of ["", "?group=caf%E9", "?view=partitions", "?q=%FF"]) {
+    const body = await (await page.request.get(`/odd/${query}`)).body();
+    assert.match(new TextDecoder("utf-8", { fatal: true }).decode(body), /<main/);
+  }
+});
