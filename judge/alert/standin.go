@@ -17,15 +17,21 @@ func readerKeys(group, topic string) [2]readerKey {
 	return [...]readerKey{{topic: topic, first: first}, {topic: topic, last: last}}
 }
 
-func indexReaders(view *lag.View) readers {
-	index := make(readers)
-	for i := range view.Groups {
-		g := &view.Groups[i]
+// indexReaders covers only the topics on which some group has a condition.
+func (w *writer) indexReaders() readers {
+	index, wanted := make(readers), make(map[string]bool)
+	for i := range w.conditions.All {
+		if c := &w.conditions.All[i]; c.Group != "" {
+			wanted[c.Topic] = true
+		}
+	}
+	for i := range w.view.Groups {
+		g := &w.view.Groups[i]
 		if !g.Declared || !g.Running {
 			continue
 		}
 		for t := range g.AllTopics {
-			if !t.Left && slices.ContainsFunc(t.Partitions, keepsReading) {
+			if wanted[t.Topic] && !t.Left && slices.ContainsFunc(t.Partitions, keepsReading) {
 				for _, key := range readerKeys(g.Name, t.Topic) {
 					index[key] = append(index[key], g)
 				}
@@ -47,7 +53,7 @@ func (w *writer) standIn(g *lag.GroupView, topic string) string {
 		return ""
 	}
 	if w.readers == nil {
-		w.readers = indexReaders(w.view)
+		w.readers = w.indexReaders()
 	}
 	for _, key := range readerKeys(g.Name, topic) {
 		for _, other := range w.readers[key] {

@@ -316,3 +316,13 @@ func TestARunningCrashLoopKeepsItsText(t *testing.T) {
 		t.Errorf("the text has changed from\n%+v to\n%+v", before.Text, after.Text)
 	}
 }
+
+func TestANewExporterNamesTheAbortsOfASimilarApplication(t *testing.T) {
+	s := working()
+	s.run(time.Hour)
+	s.conditions, s.alerts = condition.NewTracker(s.policy), NewTracker(options)
+	s.views = tracker.New(lag.Settings{Period: sweepInterval, Policy: lag.Policy{CommitInterval: func(string) time.Duration { return sweepInterval }}})
+	s.amend = all(s.every(time.Minute, ends("billing-tx", "billing-tx-0", lag.Aborted)), ends("billing-tx", "billing-tx-0", lag.Committed))
+	s.run(7 * time.Minute)
+	expectation{title: []string{"keep aborting"}}.check(t, s.find(condition.Stopped))
+}

@@ -114,6 +114,7 @@ func (m *recentAborts) related(g *lag.GroupView) []string {
 
 // ownAborts returns the strongest evidence on the producers of a group that has waited for some time.
 func (s *evaluation) ownAborts(h *history.Subject, waiting []*lag.GroupPartitionView, wait time.Duration) (strongest OwnAborts) {
+	noticed := s.Ended.Add(-wait)
 	if olderThanExporter := s.set.Observed-wait <= sameOnset; olderThanExporter {
 		wait = max(wait, oldestLag(waiting))
 	}
@@ -122,7 +123,7 @@ func (s *evaluation) ownAborts(h *history.Subject, waiting []*lag.GroupPartition
 	for _, application := range s.aborts.related(h.GroupView) {
 		a := s.aborts.byApplication[application]
 		own, found := s.sumUp(h.Group, application, began)
-		beganTogether := a.first.After(began.Add(-sameOnset)) && a.first.Before(began.Add(sameOnset+a.timeout))
+		beganTogether := a.first.After(began.Add(-sameOnset)) && a.first.Before(noticed.Add(sameOnset+a.timeout))
 		if !found || s.DeclaredApart(h.Group, application) || own.Likeness != identity.Equal && !beganTogether {
 			continue
 		}
