@@ -211,8 +211,8 @@ func TestAnApplicationAndItsGroupAreOneIncident(t *testing.T) {
 		w.topic("input", 1).fed(func() int { return 1 }).groupNamed("pricing").until(time.Second, func(*group) {})
 		worker{timeout: minute, work: takes(75 * time.Second)}.start(w, "pricing")
 	})
-	page := condition.Stopped.Alert + " pricing"
-	if _, second := v.first[condition.NotCommitting.Alert+" pricing"]; second || !strings.Contains(v.hints[page], "transaction.timeout.ms") {
-		t.Errorf("due: %v, hint %q", v.first, v.hints[page])
+	stop := v.last.Find(condition.Stopped, condition.Subject{Group: "pricing", Topic: "input"})
+	if _, second := v.first[condition.NotCommitting.Alert+" pricing"]; second || !stop.Due() || !stop.Aborts.Repeating || stop.Aborts.Timeout != minute {
+		t.Errorf("due: %v, aborts %+v", v.first, stop.Aborts)
 	}
 }
