@@ -78,7 +78,7 @@ func (e *Exposition) Publish(judged judge.Result) {
 
 // show is Publish without updating counters. It returns the number of omitted series by metric.
 func (e *Exposition) show(judged judge.Result, previous *page) (cut map[string]int) {
-	next := newPage(judged, &e.options, &e.Self.log.applications)
+	next := newPage(judged, &e.options, e.Self.log.applications)
 	if limit := e.options.SampleLimit; limit > 0 {
 		own, _ := e.own.Gather() // a scrape counts them again
 		next = next.with(inventoryOf(next).fit(limit, countOwn(own), previous.omitted()))
@@ -109,7 +109,7 @@ func (e *Exposition) Series(granularity Granularity) (n int) {
 	}
 	if options := e.options; granularity != options.Granularity {
 		options.Granularity = granularity
-		p = newPage(p.objects.Result, &options, &e.Self.log.applications)
+		p = newPage(p.objects.Result, &options, e.Self.log.applications)
 	}
 	p = p.with(nil)
 	for i := range sources {

@@ -2,10 +2,7 @@ package metrics
 
 import (
 	"cmp"
-	"maps"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
@@ -24,15 +21,6 @@ const (
 	// conditions of transactions.
 	maxTrouble = 10_000
 	maxOthers  = 2000
-
-	// maxApplications limits the applications that have counters and histograms of their own.
-	// It affects only these statistics. Every application keeps its own alerts and its usual duration.
-	maxApplications = 200
-	// otherApplication stands for the rest, as it does for IDs that match no pattern.
-	otherApplication = "other"
-	// labelRetention is how long an unused name counts towards maxApplications. It is longer than
-	// any transactions.census_interval.
-	labelRetention = 48 * time.Hour
 )
 
 // keepFirst returns the n elements that come first by compare, in their order in the list.
@@ -79,31 +67,4 @@ func limitConditions(list []*condition.Condition, n int) []*condition.Condition 
 		return 1
 	}
 	return keepFirst(list, max(n, len(oldest)), func(a, b *condition.Condition) int { return cmp.Or(rank(a)-rank(b), older(a, b)) })
-}
-
-// applicationLabels maps any number of applications to a bounded set of label values. It is safe
-// for concurrent use.
-type applicationLabels struct {
-	mu   sync.Mutex
-	used map[string]time.Time // when each name was last used
-}
-
-// of returns the name itself, or otherApplication beyond the limit.
-func (a *applicationLabels) of(name string, now time.Time) string {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if _, known := a.used[name]; !known && len(a.used) >= maxApplications {
-		return otherApplication
-	}
-	if !a.used[name].Equal(now) {
-		a.used[strings.Clone(name)] = now
-	}
-	return name
-}
-
-// expire frees the names that are no longer used.
-func (a *applicationLabels) expire(now time.Time) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	maps.DeleteFunc(a.used, func(_ string, used time.Time) bool { return now.Sub(used) > labelRetention })
 }

@@ -6,7 +6,7 @@ import "github.com/lso-exporter/lso-exporter/lag"
 var transactionSources = []source{
 	declare(Metric{
 		Name: "kafka_transactional_ids", Type: Gauge, Unit: "transactional IDs", Collector: "transactions",
-		Meaning: "Transactional IDs by state and application, counted every transactions.census_interval. Applications beyond the first 200 count as other. Absent if a coordinator is unavailable or ACLs hide some IDs.",
+		Meaning: "Transactional IDs by state and application, counted every transactions.census_interval. Undeclared applications beyond the limit of 200 count as other. Absent if a coordinator is unavailable or ACLs hide some IDs.",
 	}, nil, []string{"state", "application"}, func(o *objects) []labelled[*lag.IDCount] { return o.idCounts },
 		func(c *lag.IDCount, add emit) { add(float64(c.Count), string(c.State), c.Application) }),
 
@@ -24,7 +24,7 @@ func (o *objects) addTransactions(view *lag.View, applications *applicationLabel
 	others := make(map[lag.TransactionState]*lag.IDCount)
 	for i, c := range counts {
 		ascending("counts of transactional ids", counts, i, func(c *lag.IDCount) string { return string(c.State) + "\x00" + c.Application })
-		if applications.of(c.Application, view.Ended) != otherApplication {
+		if applications.of(c.Application, view) != otherApplication {
 			o.idCounts = append(o.idCounts, labelled[*lag.IDCount]{&counts[i], o.commonLabels})
 			o.countIfAltered("application", c.Application)
 			continue

@@ -54,7 +54,7 @@ type logSums struct {
 	registry *prometheus.Registry
 	readable atomic.Bool // the last sweep read the whole log
 
-	applications applicationLabels
+	applications *applicationLabels
 
 	mu   sync.Mutex
 	seen map[string]time.Time // by application label
@@ -67,7 +67,7 @@ type logSums struct {
 func newLogSums(o Options) *logSums {
 	s := &logSums{
 		registry: prometheus.NewRegistry(), seen: make(map[string]time.Time),
-		applications: applicationLabels{used: make(map[string]time.Time)},
+		applications: newApplicationLabels(),
 		completed:    counterVec(o, transactionsCompleted), initialized: counterVec(o, idInitializations), takenOver: counterVec(o, idTakeovers),
 		duration:   bothHistograms(o, transactionDuration, transactionBuckets),
 		completion: bothHistograms(o, transactionCompletion, completionBuckets),
@@ -141,7 +141,7 @@ func (s *logSums) expire(view *lag.View) {
 
 // label returns the label value of an application.
 func (s *logSums) label(application string, view *lag.View) string {
-	name, _ := LabelValue(s.applications.of(application, view.Ended))
+	name, _ := LabelValue(s.applications.of(application, view))
 	return name
 }
 
