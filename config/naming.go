@@ -18,13 +18,16 @@ const uuidPattern = `(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})`
 // withUUID matches a name, a random UUID and any counters after it.
 const withUUID = `(.+?)[-._:]?` + uuidPattern + `[-._:\d]*`
 
+// ulidPattern has 26 characters of Crockford's base 32. The first one is part of a time.
+const ulidPattern = `(?i:[0-7][0-9a-hjkmnp-tv-z]{25})`
+
 // withHex matches a name, a hexadecimal number and perhaps a counter. Docker's host names have
 // twelve digits, and a shortened UUID has eight.
 const withHex = `(.+)[-._][0-9a-f]{8,}(?:[-._]\d+)?`
 
-// nameless matches an ID that is only a UUID. The built-in patterns would take its last digits
+// nameless matches an ID that is only a UUID or a ULID. The built-in patterns would take its last digits
 // for a counter, and the rest for a new application.
-var nameless = regexp.MustCompile(`^` + uuidPattern + `$`)
+var nameless = regexp.MustCompile(`^(?:` + uuidPattern + `|` + ulidPattern + `)$`)
 
 // generated is a character of the suffixes that Kubernetes generates, which have no vowels.
 const generated = `[bcdf-hj-np-tv-z2456789]`
@@ -51,12 +54,23 @@ var builtinPatterns = map[string][]string{
 		withHex,
 		`(.+)-\d+(?:[-._]\d+)?`,
 	},
+	// SeaTunnel<random number>-<checkpoint>. Each subtask has its own number; see identity.Shared.
+	"seatunnel": {`(SeaTunnel)\d+-\d+`},
+	// <name>-<ULID>, and any counters.
+	"ulid": {`(.+?)[-._:]` + ulidPattern + `[-._:\d]*`},
+	// <name>-<NanoID>, and any counters. No expression can tell a NanoID from a name, so beforeNanoID does.
+	nanoID: {},
 	// An ID without digits is the application name.
 	"plain": {`(\D+)`},
 }
 
+const nanoID = "nanoid"
+
+// laterPatterns are the built-in patterns that release 0.5.0 lacked.
+var laterPatterns = []string{"seatunnel", "ulid", nanoID}
+
 // defaultPatterns are ordered from most to least specific.
-var defaultPatterns = []string{"streams", "flink", "kubernetes", "connect", "spring", "plain"}
+var defaultPatterns = []string{"seatunnel", "ulid", "streams", nanoID, "flink", "kubernetes", "connect", "spring", "plain"}
 
 // defaultApplications compiles defaultPatterns once, because the flags of every command need them.
 var defaultApplications = sync.OnceValue(func() *NamingPatterns {
@@ -106,21 +120,32 @@ func parseApplications(entries []string) (*NamingPatterns, error) {
 
 // Of returns the application of a transactional ID: the capture group of the first
 // matching pattern.
-func (a *NamingPatterns) Of(id string) string { return a.without("", id) }
+func (a *NamingPatterns) Of(id string) string { return a.nameIn(thisRelease, id) }
 
-// formerName returns the application that a transactional ID had in release 0.5.0.
-func (a *NamingPatterns) formerName(id string) string { return a.without(withHex, id) }
+// A release decides which built-in patterns apply.
+type release int
 
-// without returns the application of a transactional ID, and ignores one built-in expression.
-func (a *NamingPatterns) without(ignored, id string) string {
-	hasName := !nameless.MatchString(id)
+const (
+	thisRelease release = iota
+	// release050 lacked withHex and laterPatterns. Settings can still have the names that it derived.
+	release050
+)
+
+// nameIn returns the application that a transactional ID has in a release.
+func (a *NamingPatterns) nameIn(r release, id string) string {
+	hasName := !nameless.MatchString(id) && !isNanoID(id)
 	for _, p := range a.patterns {
 		builtin := builtinPatterns[p.text]
-		if !hasName && builtin != nil {
+		if !hasName && builtin != nil || r == release050 && slices.Contains(laterPatterns, p.text) {
 			continue
 		}
+		if p.text == nanoID {
+			if name := beforeNanoID(id); name != "" {
+				return name
+			}
+		}
 		for i, re := range p.all {
-			if builtin != nil && builtin[i] == ignored {
+			if r == release050 && builtin != nil && builtin[i] == withHex {
 				continue
 			}
 			if at := re.FindStringSubmatchIndex(id); at != nil && at[2] >= 0 && at[3] > at[2] {

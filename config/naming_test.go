@@ -1,6 +1,7 @@
 package config
 
 import (
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -42,6 +43,15 @@ func TestApplications(t *testing.T) {
 		{"a Docker host name, and a producer on it", "billing-tx-3fa9c07be41d-2", "billing-tx"},
 		{"a shortened UUID", "billing_9b2c7b3e", "billing"},
 		{"a word of hexadecimal letters", "news-facade-2", "news-facade"},
+		{"two subtasks of SeaTunnel", "SeaTunnel0123-5", "SeaTunnel"},
+		{"a ULID", "sink-01J9ZQ4K7XW3M8T2RVB6NCDEFG", "sink"},
+		{"a ULID in lower case, and counters", "order-sink.01j9zq4k7xw3m8t2rvb6ncde77-0-17", "order-sink"},
+		{"only a ULID", "01J9ZQ4K7XW3M8T2RVB6NCDE77", OtherApplication},
+		{"a NanoID", "sink-V1StGXR8_Z5jdHi6B-myT", "sink"},
+		{"a NanoID with a separator near its start, and a counter", "order-sink_V-StGXR8_Z5jdHi6Bxmy7-3", "order-sink"},
+		{"only a NanoID", "V1StGXR8_Z5jdHi6B-my7", OtherApplication},
+		{"a name and a host name, as long as a NanoID", "Payments-3fa9c07be412", "Payments"},
+		{"a name and a time, as long as a NanoID", "eu-OrderTx-1798765498765", "eu-OrderTx"},
 		{"a plain name", "nightly-report", "nightly-report"},
 		{"nothing but a number", "42", OtherApplication},
 		{"empty", "", OtherApplication},
@@ -50,6 +60,39 @@ func TestApplications(t *testing.T) {
 		if got := all.Of(c.id); got != c.want {
 			t.Errorf("%s: %q is of %q, want %q", c.reason, c.id, got, c.want)
 		}
+	}
+}
+
+func TestOrdinaryNamesAreNoNanoIDs(t *testing.T) {
+	for _, name := range []string{
+		"PaymentServiceEuWest1", "Orders-To-S3-Sink_EU1", "EU-DC1-K8s-PRD-Tx-01a", "S3ToKafkaV2EuWest1Job", "B2BInvoiceXmlToS3Sync",
+		"db2ToS3EtlJobUsEast1a", "KafkaToJdbcSyncJobV12", "QuizJobExportWorkerV2", "customer-notification", "CUSTOMER_NOTIFICATION",
+	} {
+		for _, want := range []string{name, "team-" + name} {
+			if got := defaultApplications().Of(want + "-0-17"); len(name) != nanoIDLength || got != want {
+				t.Errorf("%s-0-17 is of %q", want, got)
+			}
+		}
+		if isNanoID(name) {
+			t.Errorf("%s counts as a NanoID", name)
+		}
+	}
+}
+
+func TestNearlyAllNanoIDsAreRecognized(t *testing.T) {
+	const alphabet, count = "useandom-26T198340PX75pxJACKVERYMINDBUSHWOLF_GQZbfghjklqvwyzrict", 2000
+	chance, missed := rand.New(rand.NewPCG(1, 2)), 0
+	for range count {
+		id := []byte("sink-")
+		for range nanoIDLength {
+			id = append(id, alphabet[chance.IntN(len(alphabet))])
+		}
+		if defaultApplications().Of(string(id)) != "sink" {
+			missed++
+		}
+	}
+	if missed > count*4/100 {
+		t.Errorf("%d of %d are missed", missed, count)
 	}
 }
 
@@ -79,6 +122,8 @@ func TestADeclaredDurationAppliesUnderEveryReleasedName(t *testing.T) {
 		{"ledger-0badcafe-1", "ledger-3fa85f64 8m", 0},
 		{"billing-3fa9c07be41d", "other 8m", 8 * time.Minute},
 		{"billing-3fa9c07be41d", "other 1m,billing 8m", 8 * time.Minute},
+		{"SeaTunnel0123-5", `SeaTunnel\d+ 8m`, 8 * time.Minute},
+		{"sink-V1StGXR8_Z5jdHi6B-myT-3", "sink-.* 8m", 8 * time.Minute},
 		{"s3-export", "other 8m", 8 * time.Minute},
 	} {
 		var entries []Cadence

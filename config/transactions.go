@@ -31,7 +31,7 @@ func (t Transactions) listedDuration(id string) time.Duration {
 	if len(entries) == 0 {
 		return 0 // the names are slow to derive
 	}
-	name, former := t.Applications.Of(id), t.Applications.formerName(id)
+	name, former := t.Applications.Of(id), t.Applications.nameIn(release050, id)
 	at := t.Durations.Index(name)
 	if at >= 0 && !entries[at].Names.MatchString(former) {
 		return entries[at].Cycle
@@ -47,7 +47,7 @@ var transactionSettings = []setting{
 
 	duration("transactions.census_interval", "transactions.census-interval", "Minimum time between two counts of transactional IDs.",
 		func(c *Config) *time.Duration { return &c.Transactions.CensusInterval }, time.Minute, 24*time.Hour),
-	namingPatterns("transactions.applications", "transactions.applications", "Patterns that derive the `application` label from a transactional ID. The first match applies. An entry is a regular expression with one capture group, or one of `streams`, `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without digits). Unmatched IDs become `other`. So do names beyond 200 within two days, in ID counts and transaction log metrics.",
+	namingPatterns("transactions.applications", "transactions.applications", "Patterns that derive the `application` label from a transactional ID. The first match applies. An entry is a regular expression with one capture group, or one of `streams`, `flink`, `connect`, `spring`, `seatunnel`, `ulid`, `nanoid`, `kubernetes` (pod names) and `plain` (IDs without digits). Unmatched IDs become `other`. So do undeclared names beyond the limit of 200, in ID counts and transaction log metrics.",
 		func(c *Config) **NamingPatterns { return &c.Transactions.Applications }),
 	cadences("transactions.durations", "transactions.durations", "Transaction durations that replace the learned ones. Each entry is a regular expression for the `application` label and a duration, such as `sessions 10m`. The first matching entry applies. A transaction may take 1.5 times that duration.",
 		func(c *Config) *Cadences { return &c.Transactions.Durations }),

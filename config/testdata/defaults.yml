@@ -431,11 +431,11 @@ transactions:
 
   # Patterns that derive the `application` label from a transactional ID. The first match
   # applies. An entry is a regular expression with one capture group, or one of `streams`,
-  # `flink`, `connect`, `spring`, `kubernetes` (pod names) and `plain` (IDs without
-  # digits). Unmatched IDs become `other`. So do names beyond 200 within two days, in ID
-  # counts and transaction log metrics.
+  # `flink`, `connect`, `spring`, `seatunnel`, `ulid`, `nanoid`, `kubernetes` (pod names)
+  # and `plain` (IDs without digits). Unmatched IDs become `other`. So do undeclared names
+  # beyond the limit of 200, in ID counts and transaction log metrics.
   # --transactions.applications, LSO_EXPORTER_TRANSACTIONS_APPLICATIONS; source: default
-  applications: ["streams", "flink", "kubernetes", "connect", "spring", "plain"]
+  applications: ["seatunnel", "ulid", "streams", "nanoid", "flink", "kubernetes", "connect", "spring", "plain"]
 
   # Transaction durations that replace the learned ones. Each entry is a regular
   # expression for the `application` label and a duration, such as `sessions 10m`. The

@@ -128,7 +128,7 @@ sweep.timeout: {kind: duration, default: "0s", min: 0, max: 3600000}
 topics.exclude: {kind: regular expression, default: ""}
 topics.include: {kind: regular expression, default: ".*"}
 topics.without_read: {kind: regular expression, default: ""}
-transactions.applications: {kind: list of patterns, default: [ "streams", "flink", "kubernetes", "connect", "spring", "plain" ]}
+transactions.applications: {kind: list of patterns, default: [ "seatunnel", "ulid", "streams", "nanoid", "flink", "kubernetes", "connect", "spring", "plain" ]}
 transactions.census_interval: {kind: duration, default: "1m", min: 60000, max: 86400000}
 transactions.durations: {kind: list of patterns, default: []}
 transactions.look_up_after: {kind: duration, default: "10s", min: 1000, max: 3600000}
