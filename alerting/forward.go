@@ -13,7 +13,18 @@ import (
 // subjects are the labels of each level, without the cluster's.
 var subjects = map[condition.Level]string{
 	condition.Partition: "topic, partition", condition.GroupTopic: "group, topic", condition.GroupPartition: "group, topic, partition",
-	condition.Application: "application", condition.Broker: "broker",
+	condition.Application: "application, topic", condition.Broker: "broker",
+}
+
+// producerAlerts matches the names of the alerts whose subject is an application.
+func producerAlerts() string {
+	var names []string
+	for _, k := range condition.Kinds() {
+		if k.Level == condition.Application {
+			names = append(names, k.Alert)
+		}
+	}
+	return strings.Join(names, "|")
 }
 
 // inhibited are the tickets that Alertmanager inhibits during a page (docs/alertmanager.yml). They end

@@ -91,7 +91,7 @@ var fragments = strings.NewReplacer(
 // A selector with braces gets the cluster's matcher.
 func (s scope) expand(query string) string {
 	names := strings.NewReplacer("$cluster", s.ClusterLabel, "$namespace", s.namespace(), "$sidecar", sidecarJob, "$job_namespace", namespaceOfJob,
-		"$keep_firing", seconds(s.KeepFiring))
+		"$keep_firing", seconds(s.KeepFiring), "$producer_alerts", producerAlerts())
 	query = fragments.Replace(query)
 	query = names.Replace(strings.TrimSpace(query))
 	return selector.ReplaceAllStringFunc(query, func(start string) string {

@@ -51,7 +51,11 @@ func Notifications(alerts []Alert) (joined []Notification) {
 
 // owner returns the name of the application, or else of the group or topic, that an alert is about.
 func (a Alert) owner() string {
-	return cmp.Or(identity.Of(a.Application, a.TransactionalID), a.Group, a.Topic, a.Name)
+	producer := identity.Of(a.Application, a.TransactionalID)
+	if identity.Shared(producer) && a.Group == "" {
+		return cmp.Or(a.Topic, producer)
+	}
+	return cmp.Or(producer, a.Group, a.Topic, a.Name)
 }
 
 // AlertGroup holds the alerts on one application or group, which usually have one cause.

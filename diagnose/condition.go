@@ -61,6 +61,8 @@ func newCondition(c *condition.Condition, explained bool) Condition {
 		subject = "broker " + c.Broker
 	case c.Kind.OfProof():
 		subject = "the exporter"
+	case c.Kind.Level == condition.Application && c.Topic != "":
+		subject = "application " + quote.Name(c.Application) + " on " + subject
 	case c.Kind.Level == condition.Application:
 		subject = "application " + quote.Name(c.Application)
 	case c.Kind.Level != condition.Partition:

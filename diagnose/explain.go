@@ -213,7 +213,7 @@ func (r *reporter) explainCompleting(t *transactionDraft) {
 
 // adviseOnOwner adds the first step for an open transaction.
 func (r *reporter) adviseOnOwner(t *transactionDraft) {
-	failing := r.judged.Find(condition.NotCommitting, condition.Subject{Application: t.Application})
+	failing := r.judged.OfProducer(condition.NotCommitting, t.Application, t.TransactionalID)
 	if failing == nil || !failing.Holds() || !t.mayBeAmong(failing.Failed) {
 		t.remedy("Check %s. If it is meant to take this long, do nothing.", t.owner())
 		return

@@ -66,8 +66,12 @@ func (f *Group) entry() entry {
 }
 
 func (c *Condition) entry() entry {
+	owner := cmp.Or(c.Group, c.Application)
+	if c.isAny(symptoms) && c.Topic != "" { // unrelated producers share the application
+		owner += " " + c.Topic
+	}
 	return entry{
-		owner: cmp.Or(c.Group, c.Application), symptom: c.isAny(symptoms),
+		owner: owner, symptom: c.isAny(symptoms),
 		headline: c.Headline, details: c.Meaning, steps: []string{c.NextStep}, commands: c.Commands, runbook: c.Runbook,
 	}
 }
@@ -190,5 +194,5 @@ func subjectOf(group, topic string, partition *int32, application string) condit
 	case partition != nil:
 		return condition.OfPartition(topic, *partition)
 	}
-	return condition.Subject{Application: application}
+	return condition.Subject{Application: application, Topic: topic}
 }

@@ -52,20 +52,20 @@ func (s Selection) namesHolder(p *lag.PartitionView) bool {
 
 // failsOnSelectedTopic reports whether an application has a condition of a kind, and writes to a topic of the
 // selection. Between two of its transactions, nothing else shows there.
-func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, application string, failed condition.FailedIDs) bool {
-	topics := r.selected.wholeTopics
+func (r *reporter) failsOnSelectedTopic(kind *condition.Kind, subject condition.Subject, failed condition.FailedIDs) bool {
+	application, topics := subject.Application, r.selected.wholeTopics
 	if !kind.Event { // a past timeout keeps nothing from a reader
 		topics = slices.Concat(topics, r.topicsOfGroups())
 	}
 	lastHeld := func(p lag.PartitionView) bool { return p.Application == application }
-	if c := r.judged.Find(kind, condition.Subject{Application: application}); c != nil && c.Cause.TransactionalID != "" {
+	if c := r.judged.Find(kind, subject); c != nil && c.Cause.TransactionalID != "" {
 		// Unnamed producers share an application, but are unrelated.
 		lastHeld = func(p lag.PartitionView) bool {
 			return p.HolderName() == identity.Of(application, c.Cause.TransactionalID)
 		}
 	}
 	return slices.ContainsFunc(topics, func(name string) bool {
-		if r.judged.KeepsAbortingOn(application, name) && !failed.OnlyElsewhere(name, "") {
+		if name == subject.Topic || r.judged.KeepsAbortingOn(application, name) && !failed.OnlyElsewhere(name, "") {
 			return true
 		}
 		topic := r.view.Topic(name)
@@ -81,7 +81,7 @@ func (r *reporter) namesForeignID(c *condition.Condition) bool {
 	if !r.Narrowed() || r.namesFailing(c.Application, c.Failed) {
 		return false
 	}
-	return !r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed.Only(c.Cause.TransactionalID))
+	return !r.failsOnSelectedTopic(c.Kind, c.Subject, c.Failed.Only(c.Cause.TransactionalID))
 }
 
 // mayBeAmong reports whether a transaction may be that of a failing producer.

@@ -85,7 +85,7 @@ func (r *reporter) concerns(c *condition.Condition, listed bool) bool {
 	case c.Kind.Level == condition.Broker:
 		return !r.Narrowed()
 	case c.Kind.Level == condition.Application:
-		return !r.Narrowed() || r.namesFailing(c.Application, c.Failed) || r.failsOnSelectedTopic(c.Kind, c.Application, c.Failed)
+		return !r.Narrowed() || r.namesFailing(c.Application, c.Failed) || r.failsOnSelectedTopic(c.Kind, c.Subject, c.Failed)
 	}
 	waitsForListed := listed && c.Kind.OfTransaction
 	return waitsForListed || r.selected.HasGroupOn(c.Group, c.Topic)
@@ -120,7 +120,7 @@ func (r *reporter) selects(a *alert.Alert) bool {
 	case r.namesFailing(a.Application(), a.Failed), a.Transaction != nil && slices.Contains(r.TransactionalIDs, a.Transaction.TransactionalID):
 		return true
 	case a.Kind.Level == condition.Application:
-		return r.failsOnSelectedTopic(a.Kind, a.Application(), a.Failed)
+		return r.failsOnSelectedTopic(a.Kind, a.Subject, a.Failed)
 	case a.Kind.Level == condition.Partition && a.Transaction != nil && r.ofSelectedGroup(a.Transaction.TransactionalID):
 		return true
 	case a.Kind.Level != condition.Partition:

@@ -37,8 +37,8 @@ route:
       # Each route groups by cause, so that one incident is one notification and
       # does not wait for the group_interval of another.
       routes:
-        # Producers without an application name are unrelated, so each topic has its own page.
-        - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers).*", application = "other", severity = "critical"]
+        # Producers without an application name are unrelated, and so are the jobs of SeaTunnel. Each topic has its own page.
+        - matchers: [alertname =~ "Kafka(LSO|Transaction|Producers).*", application =~ "other|SeaTunnel", severity = "critical"]
           group_by: [cluster, alertname, application, topic]
           receiver: kafka-pager
           group_interval: 1m
@@ -113,7 +113,10 @@ inhibit_rules:
 
   # The page on a producer that commits nothing covers its aborts and timeouts. A missed deadline
   # is news, because the end of its page would read as a rescue.
-  - source_matchers: [alertname =~ "KafkaProducersNotCommitting|KafkaGroupStopped"]
+  - source_matchers: [alertname = "KafkaProducersNotCommitting"]
+    target_matchers: [alertname =~ "KafkaTransactionTimedOut|KafkaTransactionsAborting", missed_deadline != "true"]
+    equal: [cluster, application, topic]
+  - source_matchers: [alertname = "KafkaGroupStopped"]
     target_matchers: [alertname =~ "KafkaTransactionTimedOut|KafkaTransactionsAborting", missed_deadline != "true"]
     equal: [cluster, application]
 

@@ -66,6 +66,8 @@ type EndedTransaction struct {
 	Partitions OptionalInt[int]
 	// AbortedOn has topics in which the transaction was aborted. It is nil after a commit, or if none is known.
 	AbortedOn []string
+	// CommittedOn has topics in which it was committed. Only those of a shared application are sure to be kept.
+	CommittedOn []string
 }
 
 // LogAccess says whether Kafka lets the txnlog collector read __transaction_state.
@@ -134,10 +136,12 @@ func (c LogCoverage) Omits(application string) bool {
 // it is counted in a metric.
 type PastLog struct {
 	State PastLogState
-	// TimedOut has the last timeout of some applications. Each appears in exactly one view.
+	// TimedOut has the timeouts that were found since the previous view, oldest first.
 	TimedOut []EndedTransaction
 	// CommittedOffsets has the transactional IDs that have committed input offsets. Read it with View.OffsetUseOf.
 	CommittedOffsets map[string]bool
+	// LastCommits has the time of each application's last commit, by the coordinator's clock.
+	LastCommits map[string]time.Time
 	// Outputs are those of the transactions that were read since the previous view.
 	Outputs Outputs
 	// PendingTopics have aborted transactions that are still being examined.

@@ -28,7 +28,7 @@ func (w *writer) producerOf(stop *condition.Condition) string {
 	g := w.view.Group(stop.Group)
 	for _, stall := range w.relatedTo(g) {
 		cause := stall.Cause
-		if cause.Verdict.NeedsRepair() || cause.Application == identity.Unnamed || w.view.DeclaredApart(stop.Group, cause.Application) {
+		if cause.Verdict.NeedsRepair() || identity.Shared(cause.Application) || w.view.DeclaredApart(stop.Group, cause.Application) {
 			continue
 		}
 		if linked := stall.likeness == identity.Equal || stall.holdsOffsets; linked && stall.spans(stop) && !w.stoppedEarlier(g, stop, stall.Condition) {

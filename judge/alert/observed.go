@@ -19,10 +19,12 @@ func observes(view *lag.View, a *Alert) bool {
 	switch {
 	case a.Kind.Event && a.For >= condition.EventLasts:
 		return true
-	case view.Failure != "", view.Hides(a.Topic):
+	case view.Failure != "":
 		return false
-	case a.Kind.Level == condition.Application && !a.Kind.Event:
-		return observesApplication(view, a)
+	case a.Kind.Level == condition.Application:
+		return a.Kind.Event || observesApplication(view, a)
+	case view.Hides(a.Topic):
+		return false
 	case a.Kind.Event, a.Topic == "":
 		return true
 	case a.Group == "":

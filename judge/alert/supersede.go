@@ -114,7 +114,7 @@ func (t *Tracker) withholdRepeats(alerts []Alert, conditions *condition.Set) {
 			continue
 		}
 		begun := a.State == Ended || t.was(a.Key, Due)
-		if !begun && conditions.KeepsTimingOut(a.Transaction.Cause) {
+		if !begun && conditions.KeepsTimingOut(a.Transaction.Cause, a.Topic) {
 			a.withhold(delay.KeepsTimingOut)
 		}
 	}

@@ -83,6 +83,8 @@ func title(s condition.Subject, wrong string, more ...string) string {
 	switch {
 	case s.Group != "":
 		return fmt.Sprintf("Group %q %s (%s)", s.Group, wrong, strings.Join(append([]string{"topic " + place(s)}, more...), ", "))
+	case s.Application != "" && s.Topic != "":
+		return fmt.Sprintf("Application %q %s (topic %s)", s.Application, wrong, place(s))
 	case s.Topic != "":
 		return place(s) + " " + wrong
 	case s.Broker != "":

@@ -84,7 +84,8 @@ func stateless(find func(*evaluation)) func() func(*evaluation) {
 	return func() func(*evaluation) { return find }
 }
 
-// Subject is what a condition is about. Only the fields of the kind's level are set.
+// Subject is what a condition is about. Only the fields of the kind's level are set. A subject of the level
+// Application also has a topic if unrelated producers share that application; see producerTopics.
 type Subject struct {
 	Group, Topic, Application string
 	// Partition and Broker are decimal numbers, so that the zero value means none.
@@ -255,8 +256,8 @@ type Set struct {
 	LogGap LogGap
 
 	index      map[key]int
-	timingOut  map[producer]bool // see KeepsTimingOut
-	abortingOn map[Subject]bool  // by application and topic
+	timingOut  map[string][]producer // by application; see KeepsTimingOut
+	abortingOn map[Subject]bool      // by application and topic
 }
 
 // key identifies a condition within a set.

@@ -22,11 +22,12 @@ type evaluation struct {
 	previous *Set  // nil for the first view
 	kind     *Kind // being evaluated
 	episodes map[key]*episode
+	topics   *producerTopics
 
 	notCommitting identity.Index[string]  // the applications for which NotCommitting holds
 	aborting      identity.Index[string]  // the applications with RepeatedAborts, even if NotCommitting is excused
 	failing       identity.Index[*series] // every series of aborts, by application
-	lasting       map[string][]*series    // those that suffice for a page
+	lasting       map[Subject][]*series   // those that suffice for a page
 
 	objective struct { // the last result of objectiveOf
 		group string

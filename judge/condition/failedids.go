@@ -73,8 +73,8 @@ func (m FailedIDs) forgetBefore(since time.Time) {
 // describeTopics says where the producers behind a condition have failed. It is empty if that is unknown.
 func (c *Condition) describeTopics() string {
 	failed := c.Failed
-	if c.Application == identity.Unnamed && c.Cause.TransactionalID != "" {
-		failed = failed.Only(c.Cause.TransactionalID) // the other unnamed producers are unrelated
+	if identity.Shared(c.Application) && c.Cause.TransactionalID != "" {
+		failed = failed.Only(c.Cause.TransactionalID) // the other producers may be unrelated
 	}
 	var topics []string
 	for _, f := range failed {

@@ -24,8 +24,8 @@ func (s *evaluation) log() *lag.TransactionLog {
 	return s.TransactionLog
 }
 
-// failures tracks one sort of failure for each application that had one recently.
-type failures map[string]*failing
+// failures tracks one sort of failure for each subject that had one recently.
+type failures map[Subject]*failing
 
 type failing struct {
 	recent []failure // within failureWindow, oldest first
@@ -44,12 +44,12 @@ type failure struct {
 	count int
 }
 
-// record counts a failure of an application.
-func (m failures) record(application string, at time.Time) {
-	f := m[application]
+// record counts a failure of a subject.
+func (m failures) record(subject Subject, at time.Time) {
+	f := m[subject]
 	if f == nil {
 		f = &failing{failed: make(FailedIDs)}
-		m[application] = f
+		m[subject] = f
 	}
 	if !f.last.Equal(at) {
 		f.recent, f.last = append(f.recent, failure{at: at}), at
@@ -58,27 +58,27 @@ func (m failures) record(application string, at time.Time) {
 	f.recent[len(f.recent)-1].count++
 }
 
-// report adds a condition for each application whose failures outlast a burst and pass a
+// report adds a condition for each subject whose failures outlast a burst and pass a
 // test. While its part of the transaction log is unread, its condition neither grows older nor ends.
-func (m failures) report(s *evaluation, test func(application string, count int) bool) {
+func (m failures) report(s *evaluation, test func(subject Subject, count int) bool) {
 	for _, f := range m {
 		if !s.awaitsLog(f.failed, f.last) {
 			f.read = s.Ended
 		}
 	}
-	maps.DeleteFunc(m, func(_ string, f *failing) bool { return f.read.Sub(f.last) > EventLasts })
-	for _, name := range slices.Sorted(maps.Keys(m)) {
-		f, count := m[name], 0
+	maps.DeleteFunc(m, func(_ Subject, f *failing) bool { return f.read.Sub(f.last) > EventLasts })
+	for _, subject := range slices.SortedFunc(maps.Keys(m), compareProducers) {
+		f, count := m[subject], 0
 		f.recent = slices.DeleteFunc(f.recent, func(e failure) bool { return f.read.Sub(e.at) > failureWindow })
 		f.failed.forgetBefore(f.read.Add(-failureWindow))
 		for _, e := range f.recent {
 			count += e.count
 		}
 		repeated := count > 0 && f.outlastsBurst()
-		if !repeated || !test(name, count) {
+		if !repeated || !test(subject, count) {
 			f.since = time.Time{}
 			if s.Ended.Sub(f.held) < endedFor {
-				s.add(Condition{Application: name, Ended: true})
+				s.add(Condition{Subject: subject, Ended: true})
 			}
 			continue
 		}
@@ -87,8 +87,8 @@ func (m failures) report(s *evaluation, test func(application string, count int)
 			f.since = f.recent[0].at
 			f.found = f.read
 		}
-		c := Condition{Application: name, For: f.read.Sub(f.since), Cause: Cause{TransactionalID: f.id}, Failed: maps.Clone(f.failed)}
-		c.delay(delay.Threshold, f.found.Sub(f.since)+s.failingAlertsAfter(name))
+		c := Condition{Subject: subject, For: f.read.Sub(f.since), Cause: Cause{TransactionalID: f.id}, Failed: maps.Clone(f.failed)}
+		c.delay(delay.Threshold, f.found.Sub(f.since)+s.failingAlertsAfter(subject.Application))
 		s.add(c)
 	}
 }

@@ -18,16 +18,16 @@ const usualTakeovers = 5
 
 func (m failures) findTakeovers(s *evaluation) {
 	for _, application := range s.log().TakenOver {
-		m.record(application, s.Ended)
+		m.record(Subject{Application: application}, s.Ended)
 	}
 	for id, application := range s.log().TakenOverIDs {
-		if f := m[application]; f != nil {
+		if f := m[Subject{Application: application}]; f != nil {
 			f.failed.add(id, failedID{last: s.Ended})
 		}
 	}
 	// A takeover has no topics, but the transaction that it aborts does.
 	for _, e := range s.log().Ended {
-		f := m[e.Application]
+		f := m[Subject{Application: e.Application}]
 		if f == nil || e.AbortedOn == nil {
 			continue
 		}
@@ -35,7 +35,7 @@ func (m failures) findTakeovers(s *evaluation) {
 			f.failed.addAbort(e, takeover.last)
 		}
 	}
-	m.report(s, func(application string, count int) bool {
-		return count > usualTakeovers && m[application].read.Sub(m[application].last) <= failureWindow/2
+	m.report(s, func(subject Subject, count int) bool {
+		return count > usualTakeovers && m[subject].read.Sub(m[subject].last) <= failureWindow/2
 	})
 }

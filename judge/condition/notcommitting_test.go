@@ -95,10 +95,10 @@ func TestTwoLongTimeoutsOfOneIDPage(t *testing.T) {
 		if got := set.Find(NotCommitting, Subject{Application: "app"}).Due(); got != want {
 			t.Errorf("%v: due is %t, want %t", timeout, got, want)
 		}
-		if got := set.KeepsTimingOut(Cause{Application: "app", TransactionalID: "app-1"}); got != want {
+		if got := set.KeepsTimingOut(Cause{Application: "app", TransactionalID: "app-1"}, "orders"); got != want {
 			t.Errorf("%v: the ID keeps timing out is %t, want %t", timeout, got, want)
 		}
-		if set.KeepsTimingOut(Cause{Application: "app", TransactionalID: "healthy"}) {
+		if set.KeepsTimingOut(Cause{Application: "app", TransactionalID: "healthy"}, "orders") {
 			t.Errorf("%v: an ID that commits keeps timing out", timeout)
 		}
 	}

@@ -41,8 +41,8 @@ func (s *evaluation) noteStops() {
 
 // stopsWith reports whether the end of a stop would be the recovery of a related producer.
 func (s *evaluation) stopsWith(stop *Condition, a *series) bool {
-	if s.Likeness(stop.Group, a.application, "") != identity.Equal {
-		return stop.Due() && stop.Producer == a.application // the group's page has named the producer
+	if s.Likeness(stop.Group, a.Application, "") != identity.Equal {
+		return stop.Due() && stop.Producer == a.Application // the group's page has named the producer
 	}
 	// A group can stop briefly with each failure. The end of such a stop is no recovery.
 	stoppedFor, failingFor := stop.For+s.policy.StillAfter, s.Ended.Sub(a.first)+a.lasted
@@ -51,11 +51,11 @@ func (s *evaluation) stopsWith(stop *Condition, a *series) bool {
 
 // withholdOutdatedPages keeps NotCommitting from beginning while all its evidence is older than a recovery.
 func (s *evaluation) withholdOutdatedPages() {
-	for application, all := range s.lasting {
+	for subject, all := range s.lasting {
 		if slices.ContainsFunc(all, s.mayStillFail) {
 			continue
 		}
-		c := s.set.Find(NotCommitting, Subject{Application: application})
+		c := s.set.Find(NotCommitting, subject)
 		c.delay(delay.FewFailures, delay.Open)
 		c.outdated = true
 	}
@@ -91,19 +91,18 @@ func (s *evaluation) mayStillFail(a *series) bool {
 func (s *evaluation) stallOf(p producer) *Condition {
 	for i := range s.set.All {
 		c := &s.set.All[i]
-		holders := producersOf(c.Cause.Application, c.Cause.TransactionalID)
-		if c.Kind == Stalled && slices.Contains(holders[:], p) {
+		if c.Kind == Stalled && p.includes(c.Cause, c.Topic) {
 			return c
 		}
 	}
 	return nil
 }
 
-// hasRecovered reports whether the previous view found an application's NotCommitting outdated.
-func (s *evaluation) hasRecovered(application string) bool {
+// hasRecovered reports whether the previous view found a subject's NotCommitting outdated.
+func (s *evaluation) hasRecovered(subject Subject) bool {
 	if s.previous == nil {
 		return false
 	}
-	c := s.previous.Find(NotCommitting, Subject{Application: application})
+	c := s.previous.Find(NotCommitting, subject)
 	return c != nil && c.outdated
 }

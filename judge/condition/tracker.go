@@ -31,6 +31,7 @@ type Tracker struct {
 	history  history.Store
 	logGap   LogGap
 	aborts   recentAborts
+	topics   *producerTopics
 	previous *Set // of the last view; nil before the first
 
 	pauses       map[pauseID]time.Time          // when each limit on a pause was last above 0
@@ -39,7 +40,7 @@ type Tracker struct {
 
 // NewTracker returns a tracker that has seen no view.
 func NewTracker(policy Policy) *Tracker {
-	t := &Tracker{policy: policy.withDefaults(), episodes: make(map[key]*episode)}
+	t := &Tracker{policy: policy.withDefaults(), episodes: make(map[key]*episode), topics: newProducerTopics()}
 	t.pauses, t.applications = make(map[pauseID]time.Time), make(map[string]*learnedApplication)
 	t.aborts.byApplication = make(map[string]*abortRecord)
 	for _, kind := range Kinds() {
@@ -61,7 +62,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 	}
 	t.history.Observe(view, t.policy.StillAfter)
 	t.logGap.observe(view)
-	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, aborts: &t.aborts, episodes: t.episodes, previous: t.previous, set: &Set{
+	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, aborts: &t.aborts, episodes: t.episodes, topics: t.topics, previous: t.previous, set: &Set{
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
 		Retired: make(map[string]bool), Removals: slices.Clone(t.history.Removals), LogGap: t.logGap,
 	}}
@@ -77,6 +78,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 	}
 	if view.Failure == "" { // a failed sweep knows nothing, and the state waits for the next
 		t.aborts.observe(s.View)
+		t.topics.observe(s.View)
 		t.handOver(s)
 		for i, kind := range Kinds() {
 			s.kind = kind

@@ -77,6 +77,9 @@ var (
 	// timeouts.
 	FewFailures = declare("few_failures", Time, "A restart of the producer can explain its failures so far.")
 
+	// ReadsAgain ends 150 seconds after the timeout. A commit of the application in that time prevents the ticket.
+	ReadsAgain = declare("reads_again", Time, "The application reads its input again, and may be about to commit.")
+
 	// BrokerRestart ends after 5 minutes, or alerts.group_stopped if that is shorter. Faults less than 5
 	// minutes apart add up.
 	BrokerRestart = declare("broker_restart", Time, "A broker may only be restarting.")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
 
 // logTracker holds each transaction in Prepare*, by ID.
@@ -13,8 +14,8 @@ type logTracker map[string]preparation
 
 // preparation is what a Prepare* record has, and its Complete* record lacks.
 type preparation struct {
-	partitions int
-	abortedOn  []string
+	partitions             int
+	abortedOn, committedOn []string
 }
 
 // record applies one record.
@@ -22,7 +23,7 @@ func (m logTracker) record(r *lag.TransactionRecord, log *lag.TransactionLog) {
 	p, prepared := m[r.ID]
 	if r.State.Preparing() {
 		log.Outputs.Add(lag.Writer{Application: r.Application, ID: r.ID}, r.Outputs...)
-		m[r.ID] = preparation{r.Partitions, r.AbortedOn}
+		m[r.ID] = preparation{r.Partitions, r.AbortedOn, committedOn(r)}
 		return
 	}
 	delete(m, r.ID)
@@ -38,10 +39,20 @@ func (m logTracker) record(r *lag.TransactionRecord, log *lag.TransactionLog) {
 			Duration: since(r.Start, r.Appended), Completion: since(r.LastUpdate, r.Appended),
 		}
 		if prepared {
-			e.Partitions, e.AbortedOn = lag.KnownInt(p.partitions), p.abortedOn
+			e.Partitions, e.AbortedOn, e.CommittedOn = lag.KnownInt(p.partitions), p.abortedOn, p.committedOn
 		}
 		log.Ended = append(log.Ended, e)
 	}
+}
+
+// committedOn returns the topics of a PrepareCommit record. Only those of a shared application are needed.
+func committedOn(r *lag.TransactionRecord) (topics []string) {
+	if r.State == lag.PrepareCommit && identity.Shared(r.Application) {
+		for _, output := range r.Outputs {
+			topics = append(topics, output.Topic)
+		}
+	}
+	return topics
 }
 
 // isEmptyAbort reports whether a producer aborted without an open transaction. With

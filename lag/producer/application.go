@@ -33,7 +33,7 @@ type applicationTracker struct {
 	seen      time.Time     // when the application last held a partition
 	fast      time.Duration // the time that has counted as fast transactions
 
-	unnamed    bool      // it is one transactional ID without an application name
+	unnamed    bool      // it is one producer of a shared application
 	remembered time.Time // when a partition last had it as its latest holder
 
 	// candidate is the duration of the longest transaction that has ended in this sweep, or 0.

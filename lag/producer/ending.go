@@ -183,14 +183,14 @@ func (e *endingTracker) apply(topic string, result *lag.Ending, held *holder, at
 			ended = append(ended, held.aborted(topic, result.Marked, at))
 		}
 	} else if held != nil {
-		ended = append(ended, lag.EndedTransaction{ID: held.id, Application: held.application, Result: lag.Committed})
+		ended = append(ended, lag.EndedTransaction{ID: held.id, Application: held.application, Result: lag.Committed, CommittedOn: []string{topic}})
 		// A restart can give a transactional ID another producer ID.
 		e.failing = slices.DeleteFunc(e.failing, func(f failingProducer) bool { return f.id == held.id })
 	}
 	committed := func(f failingProducer) bool { return slices.Contains(result.Committers, f.producer) }
 	for _, f := range e.failing {
 		if committed(f) && f.id != "" {
-			ended = append(ended, lag.EndedTransaction{ID: f.id, Application: f.application, Result: lag.Committed})
+			ended = append(ended, lag.EndedTransaction{ID: f.id, Application: f.application, Result: lag.Committed, CommittedOn: []string{topic}})
 		}
 	}
 	e.failing = slices.DeleteFunc(e.failing, committed)

@@ -68,7 +68,7 @@ func (t *Tracker) hold(m *partition, b *lag.Blocker, at time.Time) {
 	name := identity.Of(application, b.TransactionalID)
 	a := t.applications[name]
 	if a == nil {
-		a = &applicationTracker{unnamed: application == identity.Unnamed}
+		a = &applicationTracker{unnamed: identity.Shared(application)}
 		t.applications[name] = a
 	}
 	if flowed := min(m.flowed, at.Sub(a.seen)); flowed > 0 {

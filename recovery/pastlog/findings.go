@@ -27,13 +27,14 @@ type findings struct {
 	Options
 	since time.Time
 
-	// timedOut has the last timeout of each application.
-	timedOut map[string]lag.EndedTransaction
+	timedOut []lag.EndedTransaction
 	// completed has the timeouts whose PrepareAbort record, which names the topics, comes next. It is keyed
 	// by transactional ID.
 	completed map[string]lag.EndedTransaction
 	// committedOffsets has the transactional IDs that have committed input offsets.
 	committedOffsets map[string]bool
+	// lastCommits has the time of each application's last commit.
+	lastCommits map[string]time.Time
 	// outputs are those of the commits. applications has that of some of their IDs, because a match is slow.
 	outputs      lag.Outputs
 	applications map[string]string
@@ -56,8 +57,9 @@ type writer struct {
 
 func newFindings(o Options, since time.Time) *findings {
 	return &findings{
-		Options: o, since: since, timedOut: make(map[string]lag.EndedTransaction), completed: make(map[string]lag.EndedTransaction),
-		longest: make(map[logread.TopicPartition]time.Duration), uncleared: make(map[writer]int), committedOffsets: make(map[string]bool),
+		Options: o, since: since, completed: make(map[string]lag.EndedTransaction),
+		longest: make(map[logread.TopicPartition]time.Duration), uncleared: make(map[writer]int),
+		committedOffsets: make(map[string]bool), lastCommits: make(map[string]time.Time),
 		outputs: make(lag.Outputs), applications: make(map[string]string),
 	}
 }
@@ -95,6 +97,9 @@ func (f *findings) addOutputs(t evidence.Transition) {
 	}
 	if len(f.applications) < lag.MaxOffsetUses {
 		f.applications[t.TransactionalID] = application
+	}
+	if _, hasLater := f.lastCommits[application]; !hasLater && len(f.lastCommits) < lag.MaxOffsetUses {
+		f.lastCommits[application] = t.Appended
 	}
 	var outputs []lag.Output
 	for _, topic := range t.Topics {
@@ -150,9 +155,9 @@ func (f *findings) addTimeout(t evidence.Transition) {
 	}
 	isOwn := func(topic string) bool { return topic != outage.OffsetsTopic && f.TimeoutsOn(topic) } // as in the sweeps
 	selected := f.TimeoutsOn == nil || slices.ContainsFunc(e.AbortedOn, isOwn)
-	e.Application = f.Application(e.ID)
-	if _, hasLater := f.timedOut[e.Application]; selected && !hasLater {
-		f.timedOut[e.Application] = e
+	if selected {
+		e.Application = f.Application(e.ID)
+		f.timedOut = append(f.timedOut, e)
 	}
 }
 

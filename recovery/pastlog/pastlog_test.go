@@ -100,7 +100,7 @@ func TestAReloadContinuesTheRead(t *testing.T) {
 		s.reader.Stop()
 		s.reader.Start(t.Context(), s.options)
 		s.sweep(time.Minute)
-		s.mustHave([]string{"new", "old"})
+		s.mustHave([]string{"old", "new"})
 	})
 }
 
@@ -114,7 +114,7 @@ func TestAReloadThatTurnsOutcomesOnReadsAgain(t *testing.T) {
 			s.reader.Start(t.Context(), options)
 			s.sweep(time.Minute)
 		}
-		s.mustHave([]string{"new", "old", "new", "old"})
+		s.mustHave([]string{"old", "new", "old", "new"})
 	})
 }
 
@@ -188,7 +188,7 @@ func TestTheViewsKeepTheIDsThatCommittedOffsets(t *testing.T) {
 			s.End(writer, ending)
 		}
 		s.sweep(5 * time.Minute)
-		if ids := s.last.CommittedOffsets; len(ids) != 1 || !ids["committed"] {
+		if ids := s.last.CommittedOffsets; len(ids) != 1 || !ids["committed"] || s.last.LastCommits["committed"].IsZero() || !s.last.LastCommits["aborted"].IsZero() {
 			t.Errorf("the last view has %v", ids)
 		}
 	})

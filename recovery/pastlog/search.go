@@ -49,11 +49,12 @@ type search struct {
 	// unexamined has the cause for each partition that was given up.
 	unexamined map[logread.TopicPartition]error
 
-	// committedOffsets is lag.PastLog.CommittedOffsets. Views share it, so a change replaces it.
+	// These are the fields of lag.PastLog. Views share them, so a change replaces them.
 	committedOffsets map[string]bool
+	lastCommits      map[string]time.Time
 
 	// The next view gets these.
-	timedOut  map[string]lag.EndedTransaction // by application
+	timedOut  []lag.EndedTransaction
 	elections []Election
 	outputs   lag.Outputs
 }
@@ -80,7 +81,6 @@ func newSearch(cluster string, partitions int, now time.Time) *search {
 	s := &search{
 		cluster: cluster, began: now, budget: logBudget, complete: now.Add(-period), logs: make(map[int32]*attempt),
 		aborted: make(map[logread.TopicPartition]*aborted), unexamined: make(map[logread.TopicPartition]error),
-		timedOut: make(map[string]lag.EndedTransaction),
 	}
 	for n := range partitions {
 		s.logs[int32(n)] = nil
@@ -95,7 +95,7 @@ func (s *search) since() time.Time { return s.began.Add(-period) }
 func (s *search) observe(view *lag.View) {
 	s.now = view.Ended
 	if s.now.Sub(s.began) > lag.OffsetUseLasts {
-		s.committedOffsets = nil
+		s.committedOffsets, s.lastCommits = nil, nil
 	}
 	for n, unread := range view.LogCoverage.Unread {
 		if a, remains := s.logs[int32(n)]; remains && a == nil && !unread {
@@ -130,12 +130,9 @@ func (s *search) addLog(partition int32, f *findings) {
 		s.outputs = make(lag.Outputs)
 	}
 	s.outputs.AddAll(f.outputs)
-	s.addCommittedOffsets(f.committedOffsets)
-	for _, e := range f.timedOut {
-		if e.Logged.After(s.timedOut[e.Application].Logged) {
-			s.timedOut[e.Application] = e
-		}
-	}
+	s.committedOffsets = joined(s.committedOffsets, f.committedOffsets, func(_, _ bool) bool { return true })
+	s.lastCommits = joined(s.lastCommits, f.lastCommits, lag.Later)
+	s.timedOut = append(s.timedOut, f.timedOut...)
 	for tp, found := range f.aborts() {
 		a := cmp.Or(s.aborted[tp], &aborted{Aborts: found})
 		a.Longest, a.MayEndOlderHang = max(a.Longest, found.Longest), a.MayEndOlderHang || found.MayEndOlderHang
@@ -151,16 +148,16 @@ func (s *search) addLog(partition int32, f *findings) {
 	}
 }
 
-// addCommittedOffsets adds as many IDs as the limit allows.
-func (s *search) addCommittedOffsets(ids map[string]bool) {
-	all := make(map[string]bool)
-	maps.Copy(all, s.committedOffsets)
-	for _, id := range slices.Sorted(maps.Keys(ids)) {
-		if len(all) < lag.MaxOffsetUses {
-			all[id] = true
+// joined returns a new map with the entries of two, of which it takes at most lag.MaxOffsetUses.
+func joined[V any](known, found map[string]V, join func(known, found V) V) map[string]V {
+	all := make(map[string]V)
+	maps.Copy(all, known)
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		if value, has := all[name]; has || len(all) < lag.MaxOffsetUses {
+			all[name] = join(value, found[name])
 		}
 	}
-	s.committedOffsets = all
+	return all
 }
 
 // addElections applies a search for the elections of one partition.
@@ -192,15 +189,13 @@ func (s *search) report(o Options) (past lag.PastLog, elections []Election) {
 	for tp := range s.aborted {
 		topics[tp.Topic] = true
 	}
-	past.CommittedOffsets = s.committedOffsets
+	past.CommittedOffsets, past.LastCommits = s.committedOffsets, s.lastCommits
 	past.PendingTopics = slices.Sorted(maps.Keys(topics))
-	for _, application := range slices.Sorted(maps.Keys(s.timedOut)) {
-		past.TimedOut = append(past.TimedOut, s.timedOut[application])
-	}
+	slices.SortStableFunc(s.timedOut, func(a, b lag.EndedTransaction) int { return a.Logged.Compare(b.Logged) })
+	past.TimedOut, s.timedOut = s.timedOut, nil
 	if past.State != lag.PastLogReading && s.now.Sub(s.finished) < period {
 		past.Shortfall = s.shortfall()
 	}
-	clear(s.timedOut)
 	past.Outputs, s.outputs = s.outputs, nil
 	elections, s.elections = s.elections, nil
 	return past, elections

@@ -40,7 +40,11 @@ func traitsOf(a *alert.Alert) (traits []trait) {
 		traits = []trait{{sort: groupOnTopic, name: a.Group, topic: a.Topic}, {sort: groupWithAlert, name: a.Group, alert: a.Name}}
 	}
 	if application := a.Application(); application != "" {
-		traits = append(traits, trait{sort: ofApplication, name: application})
+		t := trait{sort: ofApplication, name: application}
+		if a.Subject.Application != "" {
+			t.topic = a.Topic // it is set if unrelated producers share the application
+		}
+		traits = append(traits, t)
 	}
 	if traits == nil {
 		return []trait{{sort: ofPlace, name: a.Broker, topic: a.Topic}}

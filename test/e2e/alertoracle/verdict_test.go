@@ -132,7 +132,10 @@ func (v *decisions) excusedByAnother(a *judged.Alert, asking *monitor.Pipeline) 
 func (a *alert) key() judged.Key {
 	subject := condition.Subject{Group: a.labels["group"], Topic: a.labels["topic"], Partition: a.labels["partition"], Broker: a.labels["broker"]}
 	subject.Affects = outage.Extent(a.labels["affects"])
-	if subject.Topic == "" {
+	ofApplication := func(k *condition.Kind) bool {
+		return k.Alert == a.labels["alertname"] && k.Level == condition.Application
+	}
+	if subject.Topic == "" || slices.ContainsFunc(condition.Kinds(), ofApplication) {
 		subject.Application = a.labels["application"]
 	}
 	return judged.Key{Name: a.labels["alertname"], Subject: subject}

@@ -48,7 +48,10 @@ inhibitRules:
   - sourceMatch: [{matchType: =, name: alertname, value: KafkaGroupMassStop}]
     targetMatch: [{matchType: =, name: alertname, value: KafkaGroupStopped}, {matchType: =, name: mass_stop, value: "true"}]
     equal: [__cluster__]
-  - sourceMatch: [{matchType: =~, name: alertname, value: KafkaProducersNotCommitting|KafkaGroupStopped}]
+  - sourceMatch: [{matchType: =, name: alertname, value: KafkaProducersNotCommitting}]
+    targetMatch: [{matchType: =~, name: alertname, value: KafkaTransactionTimedOut|KafkaTransactionsAborting}, {matchType: '!=', name: missed_deadline, value: "true"}]
+    equal: [__cluster__, application, topic]
+  - sourceMatch: [{matchType: =, name: alertname, value: KafkaGroupStopped}]
     targetMatch: [{matchType: =~, name: alertname, value: KafkaTransactionTimedOut|KafkaTransactionsAborting}, {matchType: '!=', name: missed_deadline, value: "true"}]
     equal: [__cluster__, application]
   - sourceMatch: [{matchType: =~, name: alertname, value: KafkaGroupStopped|KafkaGroupCommitsLost}]
@@ -69,9 +72,9 @@ route:
         - matchType: =~
           name: alertname
           value: Kafka(LSO|Transaction|Producers).*
-        - matchType: =
+        - matchType: =~
           name: application
-          value: other
+          value: other|SeaTunnel
         - matchType: =
           name: severity
           value: critical
