@@ -81,7 +81,7 @@ func (r *reporter) selectedProducers() (list []Producer) {
 
 // writesOnlyElsewhere reports whether each selected producer was seen to write, and none to a topic.
 func (r *reporter) writesOnlyElsewhere(topic string) bool {
-	return !slices.ContainsFunc(r.report.Producers, func(p Producer) bool { return p.unseen() || slices.Contains(p.Topics, topic) })
+	return !slices.ContainsFunc(r.report.producers, func(p Producer) bool { return p.unseen() || slices.Contains(p.Topics, topic) })
 }
 
 // connectionTo returns why the transactions of a topic concern the selection, or "" if they do not. The words
@@ -98,7 +98,7 @@ func (r *reporter) connectionTo(topic string) string {
 		}
 		return "on which a selected group has committed offsets"
 	}
-	producers := r.report.Producers
+	producers := r.report.producers
 	if at := slices.IndexFunc(producers, func(p Producer) bool { return slices.Contains(p.Topics, topic) }); at >= 0 {
 		return "to which " + producers[at].Name() + " writes"
 	}

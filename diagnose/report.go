@@ -136,15 +136,18 @@ type Report struct {
 	// a pipeline could not be followed. Only a one-off diagnosis has them.
 	Downstream []Downstream `json:"downstream_groups,omitempty"`
 	Untraced   []Untraced   `json:"untraced_groups,omitempty"`
-	// Producers are the selected ones, for the status page.
-	Producers []Producer `json:"-"`
 	// Missing lists the missing ACLs.
 	Missing []Missing `json:"missing_rights"`
 	// NotRead lists the other collection errors.
 	NotRead []NotChecked `json:"not_read"`
 	// Audit lists configuration risks to exactly-once. It does not affect the status.
 	Audit Audit `json:"audit"`
+
+	producers []Producer
 }
+
+// Producers returns the selected producers. A report that was decoded from JSON has none.
+func (r *Report) Producers() []Producer { return r.producers }
 
 // Cluster has the size of the examined part of the cluster.
 type Cluster struct {
@@ -221,7 +224,7 @@ func (w *Watch) reporterWith(o Options) *reporter {
 		Format: Format, At: w.last.Ended, Sweeps: w.sweeps, WatchedSeconds: w.last.Ended.Sub(w.started).Seconds(),
 		Conditions: []Condition{}, Groups: []Group{}, Missing: []Missing{}, NotRead: []NotChecked{},
 	}}
-	r.report.Producers = r.selectedProducers()
+	r.report.producers = r.selectedProducers()
 	return r
 }
 

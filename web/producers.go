@@ -16,7 +16,8 @@ type producer struct {
 }
 
 func producersOf(view *lag.View, report *diagnose.Report, selected diagnose.Selected) (list []producer) {
-	for _, reported := range report.Producers[:min(len(report.Producers), previewRows)] {
+	all := report.Producers()
+	for _, reported := range all[:min(len(all), previewRows)] {
 		p := producer{Producer: reported}
 		for _, ids := range view.TransactionalIDs.OrZero() {
 			if ids.Application == p.Application {
