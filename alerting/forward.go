@@ -13,16 +13,17 @@ import (
 // subjects are the labels of each level, without the cluster's.
 var subjects = map[condition.Level]string{
 	condition.Partition: "topic, partition", condition.GroupTopic: "group, topic", condition.GroupPartition: "group, topic, partition",
-	condition.Application: "application, topic", condition.Broker: "broker",
+	condition.Application: "application", condition.Broker: "broker",
 }
 
-// producerAlerts matches the names of the alerts whose subject is an application.
+// byTopic are the kinds whose subject also has a topic if unrelated producers share their application.
+var byTopic = []*condition.Kind{condition.NotCommitting, condition.TimedOut, condition.Aborting}
+
+// producerAlerts matches the names of their alerts.
 func producerAlerts() string {
 	var names []string
-	for _, k := range condition.Kinds() {
-		if k.Level == condition.Application {
-			names = append(names, k.Alert)
-		}
+	for _, k := range byTopic {
+		names = append(names, k.Alert)
 	}
 	return strings.Join(names, "|")
 }
@@ -118,6 +119,9 @@ func (s scope) forward(k *condition.Kind) Alert {
 	if k == condition.Unavailable {
 		identity = append(slices.Clone(identity), "affects")
 	}
+	if slices.Contains(byTopic, k) {
+		identity = append(slices.Clone(identity), "topic")
+	}
 	a.Expr = fmt.Sprintf("topk by(%s) (1, max by(%s) (%s))", strings.Join(identity, ","),
 		strings.Join(slices.Concat(a.Subject, a.Routing, texts), ","), s.series(chosen, "alertname="+quote(k.Alert)))
 	if k == condition.Stalled {
@@ -162,6 +166,9 @@ func (s scope) routingOf(k *condition.Kind) (labels []string) {
 	}
 	if k == condition.Unavailable {
 		labels = append(labels, "affects")
+	}
+	if slices.Contains(byTopic, k) {
+		labels = append(labels, "topic")
 	}
 	if k == condition.TimedOut {
 		labels = append(labels, "missed_deadline")

@@ -69,11 +69,11 @@ groups:
           # The alerts that fire, with the id that exporters give them.
           group by(cluster,id,group,application,team,namespace,mass_stop,never_seen) (
             label_join(
-              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",alertname!~"KafkaProducersNotCommitting|KafkaTransactionTimedOut|KafkaTransactionsAborting|KafkaProducersFencing",topic!=""}),
+              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",alertname!~"KafkaProducersNotCommitting|KafkaTransactionTimedOut|KafkaTransactionsAborting",topic!=""}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
             )
             or label_join(label_join(
-              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""} or ALERTS{alertstate="firing",alertname=~"KafkaProducersNotCommitting|KafkaTransactionTimedOut|KafkaTransactionsAborting|KafkaProducersFencing"}),
+              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""} or ALERTS{alertstate="firing",alertname=~"KafkaProducersNotCommitting|KafkaTransactionTimedOut|KafkaTransactionsAborting"}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective", "application"
             ), "id", "", "id", "affects")
           )
@@ -421,7 +421,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/undelivered-records.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaProducersNotCommitting
-        expr: topk by(cluster,application,topic) (1, max by(cluster,application,topic,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersNotCommitting"}))
+        expr: topk by(cluster,application,topic) (1, max by(cluster,application,team,namespace,topic,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersNotCommitting"}))
         keep_firing_for: 5m
         labels:
           detail: ""
@@ -576,7 +576,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/proof-files.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
-        expr: topk by(cluster,application,topic) (1, max by(cluster,application,topic,team,namespace,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
+        expr: topk by(cluster,application,topic) (1, max by(cluster,application,team,namespace,topic,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
         keep_firing_for: 3m
         labels:
           detail: ""
@@ -590,7 +590,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transaction-timed-out.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaTransactionsAborting
-        expr: topk by(cluster,application,topic) (1, max by(cluster,application,topic,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
+        expr: topk by(cluster,application,topic) (1, max by(cluster,application,team,namespace,topic,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
         keep_firing_for: 3m
         labels:
           detail: ""
@@ -604,7 +604,7 @@ groups:
           runbook_url: https://github.com/lso-exporter/lso-exporter/blob/main/docs/runbooks/transactions-aborting.md
           summary: '{{$labels.summary}}{{with $labels.cluster}} in {{.}}{{end}}'
       - alert: KafkaProducersFencing
-        expr: topk by(cluster,application,topic) (1, max by(cluster,application,topic,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersFencing"}))
+        expr: topk by(cluster,application) (1, max by(cluster,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersFencing"}))
         keep_firing_for: 5m
         labels:
           detail: ""

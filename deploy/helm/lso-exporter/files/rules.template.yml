@@ -67,11 +67,11 @@ groups:
           # The alerts that fire, with the id that exporters give them.
           group by(__cluster__,id,group,application,team,namespace,mass_stop,never_seen) (
             label_join(
-              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",alertname!~"KafkaProducersNotCommitting|KafkaTransactionTimedOut|KafkaTransactionsAborting|KafkaProducersFencing",topic!=""}),
+              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",alertname!~"KafkaProducersNotCommitting|KafkaTransactionTimedOut|KafkaTransactionsAborting",topic!=""}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective"
             )
             or label_join(label_join(
-              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""} or ALERTS{alertstate="firing",alertname=~"KafkaProducersNotCommitting|KafkaTransactionTimedOut|KafkaTransactionsAborting|KafkaProducersFencing"}),
+              group without(id) (ALERTS{alertstate="firing",alertname=~"Kafka.*",topic=""} or ALERTS{alertstate="firing",alertname=~"KafkaProducersNotCommitting|KafkaTransactionTimedOut|KafkaTransactionsAborting"}),
               "id", "/", "alertname", "group", "topic", "partition", "broker", "objective", "application"
             ), "id", "", "id", "affects")
           )
@@ -430,7 +430,7 @@ groups:
           runbook_url: __runbooks__undelivered-records.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaProducersNotCommitting
-        expr: topk by(__cluster__,application,topic) (1, max by(__cluster__,application,topic,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersNotCommitting"}))
+        expr: topk by(__cluster__,application,topic) (1, max by(__cluster__,application,team,namespace,topic,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersNotCommitting"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -438,7 +438,7 @@ groups:
           severity: critical
           summary: ""
         annotations:
-          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: read_committed consumers get no records from that producer, and their lag can look normal.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
@@ -595,7 +595,7 @@ groups:
           runbook_url: __runbooks__proof-files.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionTimedOut
-        expr: topk by(__cluster__,application,topic) (1, max by(__cluster__,application,topic,team,namespace,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
+        expr: topk by(__cluster__,application,topic) (1, max by(__cluster__,application,team,namespace,topic,missed_deadline,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionTimedOut"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
         labels:
           detail: ""
@@ -603,14 +603,14 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
+          dashboard_url: __grafana__/d/lso-exporter?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: The coordinator aborted it, so read_committed consumers never get its records.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__transaction-timed-out.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaTransactionsAborting
-        expr: topk by(__cluster__,application,topic) (1, max by(__cluster__,application,topic,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
+        expr: topk by(__cluster__,application,topic) (1, max by(__cluster__,application,team,namespace,topic,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaTransactionsAborting"}))
         keep_firing_for: __duration/alerts.keep_firing/60/0/0__
         labels:
           detail: ""
@@ -618,14 +618,14 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          dashboard_url: __grafana__/d/lso-exporter-transactions?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
+          dashboard_url: __grafana__/d/lso-exporter-transactions?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: read_committed consumers get no records from it, and their lag looks normal. The usual causes are a record that always fails and a restart loop.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
           runbook_url: __runbooks__transactions-aborting.md
           summary: '{{$labels.summary}}{{with $labels.__cluster__}} in {{.}}{{end}}'
       - alert: KafkaProducersFencing
-        expr: topk by(__cluster__,application,topic) (1, max by(__cluster__,application,topic,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersFencing"}))
+        expr: topk by(__cluster__,application) (1, max by(__cluster__,application,team,namespace,summary,next_step,detail) (lso_exporter:alert{alertname="KafkaProducersFencing"}))
         keep_firing_for: __duration/alerts.keep_firing/100/0/0__
         labels:
           detail: ""
@@ -633,7 +633,7 @@ groups:
           severity: warning
           summary: ""
         annotations:
-          dashboard_url: __grafana__/d/lso-exporter-transactions?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}{{with $labels.topic}}&var-topic={{urlquery .}}{{end}}
+          dashboard_url: __grafana__/d/lso-exporter-transactions?from=now-3h&to=now{{with $labels.__cluster__}}&var-__cluster__={{urlquery .}}{{end}}
           description: Two instances may share a transactional ID and keep fencing each other, or one instance may keep replacing its producer.
           detail: '{{$labels.detail}}'
           next_step: '{{$labels.next_step}}'
