@@ -75,6 +75,8 @@ type Alert struct {
 	NeverSeen bool
 	// Failed comes from the condition. Reports select by it, also after the condition has ended.
 	Failed condition.FailedIDs
+	// Aborting is the application whose aborts or timeouts the text on a group's wait names, or empty.
+	Aborting string
 	// Recovered means that the alert has ended because its group works again. An alert also ends if its subject
 	// is deleted or retired, or by a reload.
 	Recovered bool

@@ -78,7 +78,7 @@ func TestAStopNamesOnlyTheAbortsOfItsOwnProducer(t *testing.T) {
 						t.Fatalf("got %+v", got.Text)
 					}
 				}
-				got.Text = want.Text
+				got.Text, got.Aborting = want.Text, want.Aborting
 				if !reflect.DeepEqual(got, want) {
 					t.Fatalf("the aborts changed more than the text:\ngot  %+v\nwant %+v", got, want)
 				}

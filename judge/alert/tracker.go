@@ -131,7 +131,7 @@ func (t *Tracker) alertOf(w *writer, c *condition.Condition) Alert {
 		Transaction: w.transaction(c), seen: w.view.Ended, partitions: make([]int32, len(c.Rows)),
 		newerThanExporter: newerThanExporter(w, c), standing: t.start.standing(keyOf(c)),
 		producer: w.producerOf(c), MissedDeadline: c.MissedDeadline, NeverSeen: c.NeverSeen, Failed: c.Failed,
-		ownObjective: c.OwnObjective, leavesTime: c.LeavesTime(),
+		Aborting: c.Aborts.Application, ownObjective: c.OwnObjective, leavesTime: c.LeavesTime(),
 	}
 	for i, row := range c.Rows {
 		a.partitions[i] = row.Partition

@@ -27,7 +27,7 @@ type OwnAborts struct {
 	Repeating bool
 }
 
-// recentAborts holds the aborts of each named application, for as long as they can explain a stop.
+// recentAborts holds the aborts of each application with a name of its own, for as long as they can explain a stop.
 type recentAborts struct {
 	byApplication map[string]*abortRecord
 	index         *identity.Index[string] // of byApplication; nil until a view has a waiting group
@@ -80,7 +80,7 @@ func (m *recentAborts) observe(view *lag.View) {
 }
 
 func (m *recentAborts) add(e lag.EndedTransaction, sort abortSort, at time.Time) {
-	if e.Result == lag.Committed || e.Application == identity.Unnamed {
+	if e.Result == lag.Committed || identity.Shared(e.Application) {
 		return
 	}
 	a := m.byApplication[e.Application]

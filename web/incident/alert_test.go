@@ -62,6 +62,8 @@ func TestAlertsOnOneProblemAreOneIncident(t *testing.T) {
 	secondStop, unread := dueOn(condition.Stopped, on("billing", "refunds"), 3), dueOn(condition.PartitionsUnread, on("billing", "audit"), 0)
 	turnedOff, nextStop := stop, stop
 	turnedOff.State, nextStop.Since = alert.Undecided, minute(12)
+	ofSink := dueOn(condition.Stopped, on("sink-source", "orders"), 9)
+	ofSink.Aborting = "sink"
 	timeout := func(at int) alert.Alert { return dueOn(condition.TimedOut, condition.Subject{Application: "sink"}, at) }
 	for name, c := range map[string]struct {
 		sweeps [][]alert.Alert // one each minute, from minute 10
@@ -88,10 +90,14 @@ func TestAlertsOnOneProblemAreOneIncident(t *testing.T) {
 			"12-: GroupStopped(orders 12-)\n2-11 group_recovered: GroupStopped(orders 2-11)",
 		},
 		"a stop follows the timeouts of its application": {
-			[][]alert.Alert{{timeout(8)}, {dueOn(condition.Stopped, on("sink-source", "orders"), 9), timeout(8)}},
+			[][]alert.Alert{{timeout(8)}, {ofSink, timeout(8)}},
 			"8-: TransactionTimedOut( 8-) GroupStopped(orders 9-)",
 		},
-		"a similar name, whose failures began much later": {
+		"the timeouts follow the stop": {
+			[][]alert.Alert{{ofSink}, {ofSink, timeout(11)}},
+			"9-: GroupStopped(orders 9-) TransactionTimedOut( 11-)",
+		},
+		"a similar name that the stop's alert does not link": {
 			[][]alert.Alert{{dueOn(condition.Stopped, on("sink-source", "orders"), 2), timeout(8)}},
 			"8-: TransactionTimedOut( 8-)\n2-: GroupStopped(orders 2-)",
 		},

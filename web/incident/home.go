@@ -4,7 +4,6 @@ import (
 	"github.com/lso-exporter/lso-exporter/judge/alert"
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
-	"github.com/lso-exporter/lso-exporter/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
@@ -14,8 +13,6 @@ type homes struct {
 	view *lag.View
 	// newest has the newest incident with each trait. It is made when it is first needed.
 	newest map[trait]*Incident
-	// failing has the due alerts on applications. It is made with newest.
-	failing identity.Index[symptom]
 	// begun are the incidents that consist of alerts, and that have started or resumed with this view.
 	begun []*Incident
 }
@@ -155,9 +152,6 @@ func (s *homes) index() {
 		default:
 			s.newest[trait{sort: endedStall, name: i.TransactionalID}] = i
 		}
-	}
-	for key, due := range s.due {
-		s.failing.Add(key.Application, symptom{key.Application, due.Start, due.incident()})
 	}
 	for at, held := range s.held {
 		t := trait{sort: stallOnTopic, name: held.TransactionalID, topic: at.Topic}

@@ -31,6 +31,8 @@ type openStop struct {
 	home *Incident
 	// partitions are those on which reports last showed it. An empty list means all.
 	partitions []int32
+	// aborting is that field of its alert.
+	aborting string
 	// seen is when a view last had its condition.
 	seen time.Time
 }
@@ -66,7 +68,7 @@ func (s *homes) beginStops(result judge.Result) {
 		default:
 			continue
 		}
-		s.stops[a.Subject], stop.seen = stop, s.view.Ended
+		s.stops[a.Subject], stop.seen, stop.aborting = stop, s.view.Ended, a.Aborting
 		if shown != nil {
 			stop.partitions = stop.partitions[:0]
 			for _, row := range shown.Rows {
