@@ -53,6 +53,8 @@ type GroupView struct {
 	QuietFor time.Duration
 	// EmptyFor is how long the group has been observed without members.
 	EmptyFor time.Duration
+	// LastRun is how long it had members before that, or 0 if that was not seen.
+	LastRun time.Duration
 	// Familiarity says whether the group's usual wait is known, and Duty whether it should run.
 	Familiarity Familiarity
 	Duty        Duty

@@ -24,11 +24,14 @@ const (
 // task. Flink's IDs end in two counters, even if their prefix has a UUID.
 var streamsID = regexp.MustCompile(`-(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-\d+|\d+_\d+)$`)
 
+// IsStreamsID reports whether a transactional ID has the form of those of Kafka Streams.
+func IsStreamsID(transactionalID string) bool { return streamsID.MatchString(transactionalID) }
+
 // MayBeTwoPhase reports whether a transactional ID, which may be empty, can belong to a two-phase
 // sink. Kafka Streams is ruled out, and so is an ID that has had input offsets in a transaction. Both process
 // their input again after an abort. A two-phase sink keeps its offsets in its checkpoint.
 func MayBeTwoPhase(view *lag.View, transactionalID string) bool {
-	return view.OffsetUseOf(transactionalID) == lag.NoOffsetsSeen && !streamsID.MatchString(transactionalID)
+	return view.OffsetUseOf(transactionalID) == lag.NoOffsetsSeen && !IsStreamsID(transactionalID)
 }
 
 // IfTwoPhase returns a step for a two-phase sink, or "" if the producer cannot be such a sink.

@@ -193,12 +193,14 @@ func TestAStopKeepsItsEvidence(t *testing.T) {
 	expectation{title: []string{"timed out"}}.check(t, s.find(condition.Stopped))
 }
 
-// declared returns a working scene in which every group has a commit interval. Its group runs once in each.
-func declared(interval time.Duration) *scene {
+// declared returns a working scene in which every group has a commit interval. Its group commits once in each.
+func declared(interval time.Duration, membersBetween int) *scene {
 	s := newScene()
 	s.views = tracker.New(lag.Settings{Period: sweepInterval, Policy: lag.Policy{CommitInterval: func(string) time.Duration { return interval }}})
 	s.run(2*max(interval, 10*time.Minute), func() {
+		s.members = membersBetween
 		if s.now%interval == 0 {
+			s.members = 1
 			s.catchUp()
 		}
 	})
@@ -224,7 +226,7 @@ func TestAPageNamesTheGroupThatMayHaveTakenOver(t *testing.T) {
 		"another topic":         {other: "billing-green", change: func(_, other *lag.GroupView) { other.Topics[0].Topic = "refunds" }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, o := declared(sweepInterval), options
+			s, o := declared(sweepInterval, 1), options
 			o.DeclaredTogether = func(_, other string) bool { return other != "billing-apart" }
 			s.alerts = NewTracker(o)
 			s.members = 0
@@ -237,7 +239,7 @@ func TestAPageNamesTheGroupThatMayHaveTakenOver(t *testing.T) {
 			s.run(7 * time.Minute)
 			want := expectation{step: []string{"start it again"}, nowhere: []string{c.other}}
 			if c.named {
-				want = expectation{title: []string{c.other}, step: []string{"leave this group stopped"}, nowhere: []string{"start it"}}
+				want = expectation{title: []string{c.other}, step: []string{"leave this group stopped", "Otherwise find out"}, nowhere: []string{"start it"}}
 			}
 			want.check(t, s.find(condition.Stopped))
 		})
@@ -248,9 +250,10 @@ func TestAJobsPageSaysThatARunWasMissed(t *testing.T) {
 	for _, c := range []struct {
 		interval time.Duration
 		protocol string
+		members  int // between two commits
 		missed   bool
-	}{{time.Hour, "consumer", true}, {time.Hour, "", true}, {sweepInterval, "consumer", false}, {sweepInterval, "", false}} {
-		s := declared(c.interval)
+	}{{time.Hour, "consumer", 0, true}, {time.Hour, "", 0, true}, {time.Hour, "consumer", 1, false}, {sweepInterval, "consumer", 1, false}, {sweepInterval, "", 1, false}} {
+		s := declared(c.interval, c.members)
 		s.members, s.protocol = 0, c.protocol
 		s.run(2*c.interval + 7*time.Minute)
 		if page := s.find(condition.Stopped); page.State != Due || strings.Contains(page.Title, "missed a run") != c.missed {
@@ -325,4 +328,55 @@ func TestANewExporterNamesTheAbortsOfASimilarApplication(t *testing.T) {
 	s.amend = all(s.every(time.Minute, ends("billing-tx", "billing-tx-0", lag.Aborted)), ends("billing-tx", "billing-tx-0", lag.Committed))
 	s.run(7 * time.Minute)
 	expectation{title: []string{"keep aborting"}}.check(t, s.find(condition.Stopped))
+}
+
+func TestAnEarlierAbortDoesNotHideThoseOfASimilarApplication(t *testing.T) {
+	for result, want := range map[lag.TransactionResult]string{lag.Aborted: "keep aborting", lag.TimedOut: "keep timing out"} {
+		for _, earlier := range []time.Duration{5 * time.Minute, 15 * time.Minute} {
+			s, fails, commits := working(), ends("billing-tx", "billing-tx-0", result), ends("billing-tx", "billing-tx-0", lag.Committed)
+			s.amend = all(s.after(sweepInterval, fails), commits)
+			s.run(earlier, s.catchUp)
+			s.amend = all(s.every(time.Minute, fails), commits)
+			s.run(7 * time.Minute)
+			expectation{title: []string{want}}.check(t, s.find(condition.Stopped))
+			s.run(time.Hour)
+			expectation{title: []string{want}}.check(t, s.find(condition.Stopped))
+		}
+	}
+}
+
+func TestRoutineAbortsAreNoCause(t *testing.T) {
+	s := working()
+	s.amend = all(s.every(2*time.Minute, ends("billing", "billing-0", lag.Aborted)), ends("billing", "billing-0", lag.Committed))
+	s.run(time.Hour, s.catchUp)
+	s.members = 0
+	for _, length := range []time.Duration{7 * time.Minute, time.Hour} {
+		s.run(length)
+		expectation{title: []string{"no members"}, detail: []string{"as it did before the stop"}}.check(t, s.find(condition.Stopped))
+	}
+}
+
+func TestNewTransactionalIDsMakeNoNewText(t *testing.T) {
+	s := working()
+	s.members, s.protocol = 0, ""
+	s.amend = s.every(time.Minute, func(v *lag.View) { ends("billing", fmt.Sprint("billing-0-", int(s.now.Minutes())), lag.TimedOut)(v) })
+	s.run(3 * time.Hour)
+	before := s.find(condition.Stopped)
+	expectation{step: []string{"checkpoints", "lacks records"}, nowhere: []string{"that record"}}.check(t, before)
+	s.run(time.Hour)
+	if after := s.find(condition.Stopped); after.Text != before.Text {
+		t.Errorf("the text has changed from\n%+v to\n%+v", before.Text, after.Text)
+	}
+}
+
+func TestAbortsComeBeforeASimilarGroup(t *testing.T) {
+	s := declared(sweepInterval, 1)
+	s.members = 0
+	s.amend = all(s.every(time.Minute, ends("billing", "billing-0", lag.Aborted)), func(v *lag.View) {
+		reading := lag.GroupTopicView{Topic: "orders", Partitions: []lag.GroupPartitionView{{State: lag.StateCaughtUp}}}
+		v.Groups[0].Application = "billing"
+		v.Groups = append(v.Groups, lag.GroupView{Name: "billing-audit", Application: "billing", Declared: true, Running: true, Topics: []lag.GroupTopicView{reading}})
+	})
+	s.run(7 * time.Minute)
+	expectation{title: []string{"keep aborting"}, detail: []string{"billing-audit"}}.check(t, s.find(condition.Stopped))
 }

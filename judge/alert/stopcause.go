@@ -18,7 +18,7 @@ type stop struct {
 
 	held     heldOffsets
 	obstacle *condition.Condition // the stall, with behindTransaction
-	standIn  string               // the other group, with replaced
+	standIn  string               // a similar group that reads the topic, if the group has no members
 }
 
 // stopCause is what was seen of a stopped group. Its text gives that first, and then what it may mean.
@@ -34,11 +34,11 @@ const (
 	lockedOut
 	// undiscovered: no member has the partitions, and the group has never committed there.
 	undiscovered
-	// replaced: the group has no members, and a similar group of its declaration reads the topic.
-	replaced
 	// timingOut and aborting: the transactions of its application keep failing. A rebalance is often their symptom.
 	timingOut
 	aborting
+	// replaced: the group has no members, and a similar group of its declaration reads the topic.
+	replaced
 	// behindChangelog: a hang blocks a changelog that Kafka Streams may have to restore.
 	behindChangelog
 	// failedOnce: its application has had a timeout or an abort, as it also has when a process is killed.
@@ -93,15 +93,15 @@ func (w *writer) findCause(s *stop) stopCause {
 		return lockedOut
 	case members > 0 && lostAssignment && !slices.ContainsFunc(s.Rows, hasCommit) && !commitsNothing:
 		return undiscovered
+	case s.Aborts.Pattern == condition.Repeating && s.Aborts.Timeout > 0:
+		return timingOut
+	case s.Aborts.Pattern == condition.Repeating:
+		return aborting
 	case s.standIn != "":
 		return replaced
-	case s.Aborts.Repeating && s.Aborts.Timeout > 0:
-		return timingOut
-	case s.Aborts.Repeating:
-		return aborting
 	case s.Changelog.Topic != "":
 		return behindChangelog
-	case members > 0 && s.Aborts.Application != "" && !slices.ContainsFunc(s.Rows, isLost):
+	case members > 0 && s.Aborts.Pattern == condition.Isolated && !slices.ContainsFunc(s.Rows, isLost):
 		return failedOnce
 	case members > 0 && lostAssignment:
 		return unassigned
@@ -119,7 +119,7 @@ func (w *writer) findCause(s *stop) stopCause {
 		return unexplained
 	case members == 0 && g.ProtocolType == "":
 		return silent
-	case members == 0 && isJob(topic):
+	case members == 0 && isJob(g, topic):
 		return missedRun
 	case members == 0:
 		return gone
@@ -148,10 +148,11 @@ func rebalances(g *lag.GroupView) bool {
 // period is a minute, and a service commits more often.
 const jobPause = time.Minute
 
-// isJob reports whether a group pauses between its runs, by its declaration or by its waits without members.
-func isJob(t *lag.GroupTopicView) bool {
+// isJob reports whether a group pauses between its runs, by its declaration or by its waits without members. A
+// sink that commits as rarely has members throughout.
+func isJob(g *lag.GroupView, t *lag.GroupTopicView) bool {
 	e := t.Expectation
-	return e.Usual > jobPause && (e.Basis == lag.BasisConfigured || e.Basis == lag.BasisWithoutMembers)
+	return e.Usual > jobPause && (e.Basis == lag.BasisWithoutMembers || e.Basis == lag.BasisConfigured) && g.LastRun < e.Usual
 }
 
 // runsStreams reports whether a group's members belong to Kafka Streams. It adds the name of its thread to

@@ -63,6 +63,9 @@ func (w *writer) writeDoubt(t *Text, c *condition.Condition) {
 func (w *writer) writeCause(t *Text, s *stop) {
 	said := w.wordsFor(s)
 	t.Step, t.Evidence = said.step, sentences(describeAborts(s), said.evidence)
+	if s.standIn != "" && s.cause != replaced {
+		t.Evidence = sentences(t.Evidence, "The similar group "+quote.Name(s.standIn)+" reads the topic, and may have taken over.")
+	}
 	var pod []string
 	switch s.cause {
 	case behindTransaction:
@@ -108,12 +111,14 @@ func (w *writer) wordsFor(s *stop) words {
 	case undiscovered:
 		return words{wrong: "has stopped: no member is assigned its partitions", step: advice.Undiscovered}
 	case replaced:
-		return words{wrong: fmt.Sprintf("has stopped, and group %q reads its topic", s.standIn), step: sentences(advice.IfReplaced(quote.Name(s.standIn)), ifRetired)}
+		return words{wrong: fmt.Sprintf("has stopped, and group %q reads its topic", s.standIn), step: sentences(advice.IfReplaced(quote.Name(s.standIn)), "Otherwise find out why it has stopped.", ifRetired)}
 	case timingOut:
-		return words{
-			wrong: "has stopped: its transactions keep timing out",
-			step:  "A record " + at + " may take too long. Unless its log shows a crash, increase transaction.timeout.ms, or process that record faster.",
+		step := "A record " + at + " may take too long. Unless its log shows a crash, increase transaction.timeout.ms, or process that record faster."
+		if s.group.ProtocolType == "" && advice.MayBeTwoPhase(w.view, s.Aborts.TransactionalID) {
+			step = "If it is a two-phase sink such as Flink, check why its checkpoints are slow or fail, and whether its output lacks records. " +
+				"transaction.timeout.ms must exceed the time between two checkpoints."
 		}
+		return words{wrong: "has stopped: its transactions keep timing out", step: step}
 	case aborting:
 		return words{wrong: "has stopped: its transactions keep aborting", step: "Look in its log for an exception that repeats " + at + ", and fix its cause."}
 	case behindChangelog:
@@ -152,7 +157,7 @@ func (w *writer) wordsFor(s *stop) words {
 		return words{wrong: s.Kind.Summary, step: condition.CheckApplication}
 	case silent:
 		wrong := "has stopped committing"
-		if isJob(groupTopicOf(s.group, s.Topic)) {
+		if isJob(s.group, groupTopicOf(s.group, s.Topic)) {
 			wrong = "has missed a run or a checkpoint"
 		}
 		return words{wrong: wrong, step: "Check whether the job runs and completes its checkpoints. " + ifRetired}
@@ -212,15 +217,19 @@ func describeAborts(s *stop) string {
 	switch {
 	case s.Producer != "":
 		what = "commits none of its transactions"
-	case own.Repeating && own.Timeout > 0:
+	case own.Pattern == condition.Routine && own.Timeout > 0:
+		what = "has transactions time out, as it did before the stop"
+	case own.Pattern == condition.Routine:
+		what = "aborts transactions, as it did before the stop"
+	case own.Pattern == condition.Repeating && own.Timeout > 0:
 		what = "has had transactions time out again and again"
-	case own.Repeating:
+	case own.Pattern == condition.Repeating:
 		what = "has aborted transactions again and again"
 	case own.Timeout > 0:
 		what = "has had a transaction time out since the stop began"
 	}
 	var more []string
-	if own.TransactionalID != "" && !runsStreams(s.group) { // the ID of a thread is long, and its client ID says as much
+	if own.TransactionalID != "" && !advice.IsStreamsID(own.TransactionalID) { // the ID of a thread is long, and its client ID says as much
 		more = append(more, "transactional ID "+quote.Name(own.TransactionalID))
 	}
 	if own.Timeout > 0 {

@@ -33,16 +33,21 @@ func (s *evaluation) joinProducer(stop *Condition, g *lag.GroupView) {
 	if failure.Due() || failure.Application != g.Application {
 		dueAfter = s.stoppedBeforeLoss(g) // the group's page_after must not delay the producer's page
 	}
-	if a := s.aborts.byApplication[failure.Application]; a != nil && stop.Aborts.Application != failure.Application {
-		stop.Aborts, _ = s.sumUp(g.Name, failure.Application, a.first) // they can be older than the stop
-	}
-	stop.Aborts.Repeating = stop.Aborts.Repeating || failure.Due()
 	failure.delay(delay.SameApplication, delay.Open)
 	stop.Delays = stop.Delays.EndingBy(dueAfter)
 	stop.Handover = handover.Request{}
 	stop.Excused = false
 	stop.Producer = failure.Application
+	s.blame(stop, failure)
 	stop.Detail = strings.TrimSpace(stop.Detail + " " + failure.describeTopics())
+}
+
+// blameSeries names the aborts of a waiting group's own producer, if they come in a row. A group can page before they
+// have lasted long enough for joinProducer.
+func (s *evaluation) blameSeries(wait *Condition) {
+	if failure := s.ownFailure(wait, &s.aborting); failure != nil {
+		s.blame(wait, failure)
+	}
 }
 
 // ownFailure returns the NotCommitting of a stopped group's application, if that is among some applications.

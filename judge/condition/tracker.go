@@ -30,7 +30,7 @@ type Tracker struct {
 	first    time.Time
 	history  history.Store
 	logGap   LogGap
-	aborts   recentAborts
+	aborts   *recentAborts
 	topics   *producerTopics
 	previous *Set // of the last view; nil before the first
 
@@ -42,7 +42,7 @@ type Tracker struct {
 func NewTracker(policy Policy) *Tracker {
 	t := &Tracker{policy: policy.withDefaults(), episodes: make(map[key]*episode), topics: newProducerTopics()}
 	t.pauses, t.applications = make(map[pauseID]time.Time), make(map[string]*learnedApplication)
-	t.aborts.byApplication = make(map[string]*abortRecord)
+	t.aborts = newRecentAborts()
 	for _, kind := range Kinds() {
 		t.finders = append(t.finders, kind.finder())
 	}
@@ -62,7 +62,7 @@ func (t *Tracker) Judge(view *lag.View) *Set {
 	}
 	t.history.Observe(view, t.policy.StillAfter)
 	t.logGap.observe(view)
-	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, aborts: &t.aborts, episodes: t.episodes, topics: t.topics, previous: t.previous, set: &Set{
+	s := &evaluation{View: withoutExcusedFailures(view), policy: &t.policy, history: &t.history, aborts: t.aborts, episodes: t.episodes, topics: t.topics, previous: t.previous, set: &Set{
 		Observed: view.Ended.Sub(t.first), index: make(map[key]int), Forecasts: forecast.From(view, &t.history),
 		Retired: make(map[string]bool), Removals: slices.Clone(t.history.Removals), LogGap: t.logGap,
 	}}

@@ -57,6 +57,7 @@ func (s *evaluation) ofWait(h *history.Subject, affected []*lag.GroupPartitionVi
 		c.Handover.Unlearned = s.unlearned(h.GroupView, waitKey(h))
 	}
 	c.Handover.Pause = s.pauseOf(h, c.For, handover.PauseWithMembers, handover.PauseWithoutMembers)
+	s.blameSeries(&c)
 	switch {
 	case e.Provisional:
 		c.Detail += " Its usual wait is not known yet."

@@ -46,6 +46,9 @@ func (t *Tracker) follow(view *lag.View, s *lag.Sample, g *lag.Group, v *lag.Gro
 	v.ReadsPartially = v.Empty() && policy.ReadsPartially(g.Name)
 	if v.Empty() {
 		v.EmptyFor = s.Ended.Sub(m.seen.Emptied)
+		if run := m.seen.LastRun; !run.Began.IsZero() {
+			v.LastRun = run.Length
+		}
 	}
 
 	c.expect(v)

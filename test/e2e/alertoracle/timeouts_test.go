@@ -212,7 +212,7 @@ func TestAnApplicationAndItsGroupAreOneIncident(t *testing.T) {
 		worker{timeout: minute, work: takes(75 * time.Second)}.start(w, "pricing")
 	})
 	stop := v.last.Find(condition.Stopped, condition.Subject{Group: "pricing", Topic: "input"})
-	if _, second := v.first[condition.NotCommitting.Alert+" pricing"]; second || !stop.Due() || !stop.Aborts.Repeating || stop.Aborts.Timeout != minute {
+	if _, second := v.first[condition.NotCommitting.Alert+" pricing"]; second || !stop.Due() || stop.Aborts.Pattern != condition.Repeating || stop.Aborts.Timeout != minute {
 		t.Errorf("due: %v, aborts %+v", v.first, stop.Aborts)
 	}
 }
