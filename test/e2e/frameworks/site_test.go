@@ -86,7 +86,9 @@ func (s *site) start(name, program string, args ...string) *os.Process {
 func (s *site) java(name, module, class string, args ...string) *os.Process {
 	return s.start(name, "java", append([]string{
 		"-Xmx768m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + s.t.TempDir(),
-		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", fmt.Sprintf("%s:%[1]s/*", module), class,
+		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.log.org.apache.kafka.streams=info",
+		"-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss",
+		"-cp", fmt.Sprintf("%s:%[1]s/*", module), class,
 	}, args...)...)
 }
 
