@@ -120,7 +120,7 @@ suites: ## Run other clients' own tests, on the simulator and on a real Kafka (h
 
 frameworks: ## Check the alerts for real Flink, Streams, Connect and Spring applications (40 minutes). Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist
-	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 3 -timeout $(TIMEOUT) -v -artifacts -outputdir $(CURDIR)/dist -skip TestLive ./test/e2e/frameworks
+	LSO_FRAMEWORKS=1 LSO_KAFKA=$(KAFKA) go test -count=1 -parallel 4 -timeout $(TIMEOUT) -v -artifacts -outputdir $(CURDIR)/dist -skip TestLive ./test/e2e/frameworks
 
 live: ## Check the pages for real consumers, through restarts and broker faults (55 minutes). Needs: linux, java, librdkafka, prometheus.
 	mkdir -p dist

@@ -6,7 +6,8 @@
 //
 // Healthy jobs must raise no alert. Kills, freezes, crash loops, poison records and shared IDs must
 // raise theirs, whose commands must run as printed. Forecasts are compared with real deletions, and
-// pages must last through restarts. Prometheus has the default rules and an interval of 15 s.
+// pages must last through restarts. The first step of a page on Kafka Streams must lead to its cause.
+// Prometheus has the default rules and an interval of 15 s.
 package frameworks
 
 import (

@@ -23,14 +23,16 @@ import (
 type notice struct {
 	at                               time.Duration
 	receiver, subject, alert, status string
+	annotations                      map[string]string
 }
 
 // pager receives Alertmanager's webhooks.
 type pager struct {
 	*live
-	mutex   sync.Mutex
-	notices []notice
-	status  map[string]string // by fingerprint
+	exporters []string // their addresses
+	mutex     sync.Mutex
+	notices   []notice
+	status    map[string]string // by fingerprint
 }
 
 func (p *pager) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
@@ -52,9 +54,9 @@ func (p *pager) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 		}
 		p.status[a.Fingerprint] = a.Status
 		subject := cmp.Or(a.Labels["group"], a.Labels["application"], a.Labels["topic"], "cluster")
-		n := notice{time.Since(p.began).Round(time.Second), body.Receiver, subject, a.Labels["alertname"], a.Status}
+		n := notice{time.Since(p.began).Round(time.Second), body.Receiver, subject, a.Labels["alertname"], a.Status, a.Annotations}
 		p.notices = append(p.notices, n)
-		p.t.Logf("%v %s %s %s %s | %s", n.at, n.receiver, n.subject, n.alert, n.status, a.Annotations)
+		p.t.Logf("%v %s %s %s %s | %s", n.at, n.receiver, n.subject, n.alert, n.status, n.annotations)
 	}
 }
 
@@ -90,6 +92,7 @@ func (l *live) monitorWith(replicas int, flags ...string) (p *pager, prometheus 
 	var targets []string
 	for i := range replicas {
 		address := daemon.FreeAddress(l.t)
+		p.exporters = append(p.exporters, address)
 		targets = append(targets, strconv.Quote(address))
 		command := append([]string{l.path("lso-exporter"), "--kafka.brokers=" + l.bootstrap, "--web.listen-address=" + address}, flags...)
 		exporters = append(exporters, l.process(fmt.Sprint("exporter-", i), command...).from(0))

@@ -13,13 +13,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
+import org.apache.kafka.streams.kstream.Materialized;
+import org.apache.kafka.streams.processor.StateRestoreListener;
+import org.apache.kafka.streams.state.KeyValueStore;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.DefaultTransactionIdSuffixStrategy;
@@ -36,6 +41,7 @@ import org.springframework.util.backoff.FixedBackOff;
  * A job writes to the topic of its name. Faults start when the file "fault" exists.
  */
 public class ClientJobs {
+    static final Duration SLOW_RECORD = Duration.ofSeconds(25);
     static String bootstrap;
 
     public static void main(String[] args) throws Exception {
@@ -47,6 +53,11 @@ public class ClientJobs {
                 case "streams-poisoned" -> streams(name, ClientJobs::poison);
                 case "enricher" -> enricher(name, Duration.ofSeconds(10)); // Streams' default
                 case "enricher-fixed" -> enricher("enricher", Duration.ofMinutes(1));
+                case "parser" -> parser(ClientJobs::parse);
+                case "parser-fixed" -> parser(v -> v);
+                case "geocoder" -> geocoder(Duration.ofSeconds(10)); // Streams' default
+                case "geocoder-fixed" -> geocoder(Duration.ofMinutes(1));
+                case "indexer" -> indexer();
                 case "java-bulk" -> new Thread(() -> slowConsumer(name)).start();
                 case "streams-bulk" -> slowStreams(name);
                 case "stage-0" -> stage(name, "input");
@@ -90,9 +101,68 @@ public class ClientJobs {
         var builder = new StreamsBuilder();
         var input = builder.<String, String>stream("input");
         input.to(name);
-        input.filter((second, value) -> faulty() && second.equals("0"))
-            .foreach((second, value) -> new CompletableFuture<Void>().completeOnTimeout(null, 25, TimeUnit.SECONDS).join());
+        input.filter((second, value) -> faulty() && second.equals("0")).foreach((second, value) -> pause(SLOW_RECORD));
         start(name, builder, StreamsConfig.EXACTLY_ONCE_V2, Map.of("transaction.timeout.ms", (int) timeout.toMillis()));
+    }
+
+    static void pause(Duration duration) {
+        new CompletableFuture<Void>().completeOnTimeout(null, duration.toMillis(), TimeUnit.MILLISECONDS).join();
+    }
+
+    static String parse(String value) {
+        if (value.equals("poison")) {
+            throw new IllegalArgumentException("cannot parse the record");
+        }
+        return value;
+    }
+
+    /** Replaces its thread after each exception. */
+    static void parser(UnaryOperator<String> process) {
+        var builder = new StreamsBuilder();
+        builder.<String, String>stream("input").mapValues(v -> process.apply(v)).to("parser");
+        var streams = deployment("parser", builder, Map.of());
+        streams.setUncaughtExceptionHandler(e -> StreamThreadExceptionResponse.REPLACE_THREAD);
+        streams.start();
+    }
+
+    /** The record "slow" takes 25 seconds after its output was sent. */
+    static void geocoder(Duration timeout) {
+        var builder = new StreamsBuilder();
+        var input = builder.<String, String>stream("input");
+        input.to("geocoder");
+        input.filter((key, value) -> value.equals("slow")).foreach((key, value) -> pause(SLOW_RECORD));
+        deployment("geocoder", builder, Map.of("transaction.timeout.ms", (int) timeout.toMillis())).start();
+    }
+
+    /** Keeps every record in a store, and restores ten records per second. */
+    static void indexer() {
+        var builder = new StreamsBuilder();
+        builder.<String, String>stream("input")
+            .toTable(Materialized.<String, String, KeyValueStore<Bytes, byte[]>>as("index").withCachingDisabled())
+            .toStream().to("indexer");
+        var streams = deployment("indexer", builder, Map.of("restore.consumer.max.poll.records", 10));
+        streams.setGlobalStateRestoreListener(new StateRestoreListener() {
+            @Override
+            public void onRestoreStart(TopicPartition changelog, String store, long start, long end) {}
+
+            @Override
+            public void onBatchRestored(TopicPartition changelog, String store, long end, long records) {
+                pause(Duration.ofMillis(100).multipliedBy(records));
+            }
+
+            @Override
+            public void onRestoreEnd(TopicPartition changelog, String store, long records) {}
+        });
+        streams.start();
+    }
+
+    /** Returns an exactly-once application that behaves as in a pod: it starts without local state, and closes on SIGTERM. */
+    static KafkaStreams deployment(String name, StreamsBuilder builder, Map<String, Object> further) {
+        var properties = new HashMap<String, Object>(further);
+        properties.put("state.dir", System.getProperty("java.io.tmpdir"));
+        var streams = create(name, builder, StreamsConfig.EXACTLY_ONCE_V2, properties);
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> streams.close(Duration.ofSeconds(30))));
+        return streams;
     }
 
     /** Takes as long as one of 50 records per second. */
@@ -128,16 +198,20 @@ public class ClientJobs {
     }
 
     static void start(String name, StreamsBuilder builder, String guarantee, Map<String, Object> further) {
-        var properties = new HashMap<String, Object>(further);
-        properties.putAll(Map.of(
-            "bootstrap.servers", bootstrap, "application.id", name, "processing.guarantee", guarantee, "state.dir", "state",
-            "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class));
-        var streams = new KafkaStreams(builder.build(), new StreamsConfig(properties));
+        var streams = create(name, builder, guarantee, further);
         if (name.startsWith("streams-resilient")) {
             // By default, a commit that fails in an outage can shut the client down for good.
             streams.setUncaughtExceptionHandler(e -> StreamThreadExceptionResponse.REPLACE_THREAD);
         }
         streams.start();
+    }
+
+    static KafkaStreams create(String name, StreamsBuilder builder, String guarantee, Map<String, Object> further) {
+        var properties = new HashMap<String, Object>(Map.of(
+            "bootstrap.servers", bootstrap, "application.id", name, "processing.guarantee", guarantee, "state.dir", "state",
+            "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class));
+        properties.putAll(further);
+        return new KafkaStreams(builder.build(), new StreamsConfig(properties));
     }
 
     static DefaultKafkaProducerFactory<String, String> producers(String prefix) {
