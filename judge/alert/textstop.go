@@ -113,7 +113,7 @@ func (w *writer) wordsFor(s *stop) words {
 	case replaced:
 		return words{wrong: fmt.Sprintf("has stopped, and group %q reads its topic", s.standIn), step: sentences(advice.IfReplaced(quote.Name(s.standIn)), "Otherwise find out why it has stopped.", ifRetired)}
 	case timingOut:
-		step := "A record " + at + " may take too long. Unless its log shows a crash, increase transaction.timeout.ms, or process that record faster."
+		step := "A record " + at + " may take too long. Unless its process keeps exiting, increase transaction.timeout.ms, or process that record faster."
 		if s.group.ProtocolType == "" && advice.MayBeTwoPhase(w.view, s.Aborts.TransactionalID) {
 			step = "If it is a two-phase sink such as Flink, check why its checkpoints are slow or fail, and whether its output lacks records. " +
 				"transaction.timeout.ms must exceed the time between two checkpoints."

@@ -40,8 +40,20 @@ func owners(g *lag.GroupView, affected []*lag.GroupPartitionView) string {
 	return strings.TrimSpace("It concerns " + text.Noun(len(numbers), "partition") + " " + text.List(numbers, maxPartitions, more) + ". " + members(g, affected))
 }
 
-// Positions names the first of some stuck partitions, and the offset that the group reads next on each.
+// Positions names some stuck partitions, and the offset that the group reads next on each. Those that have waited
+// longest come first, because a record that stops a thread lets its other partitions commit now and then.
 func Positions(waiting []*lag.GroupPartitionView, most int) string {
+	var longest time.Duration
+	for _, row := range waiting {
+		longest = max(longest, row.WaitingFor)
+	}
+	stoppedLater := func(row *lag.GroupPartitionView) int {
+		if longest-row.WaitingFor > burst {
+			return 1
+		}
+		return 0
+	}
+	waiting = slices.SortedStableFunc(slices.Values(waiting), func(a, b *lag.GroupPartitionView) int { return stoppedLater(a) - stoppedLater(b) })
 	var all []string
 	for i, row := range waiting[:min(len(waiting), most+1)] {
 		position := strconv.Itoa(int(row.Partition))

@@ -218,7 +218,7 @@ func TestDetails(t *testing.T) {
 			if c.now < 40*minute {
 				c.catchUp()
 			}
-		})}, "Stuck partitions: 0 at offset 4800, 1 at 3620.*", "1@3620"},
+		})}, "Stuck partitions: 1 at offset 3620, 0 at 4800.*", "1@3620"},
 		{Stopped, run{behave: service(1, 1, func(c *consumer) { c.owner = nobody })}, stuckAt("3620") + " The group has 1 member." + prompt, "0@3620"},
 		{NotRecovered, run{behave: service(1, 1, crashLoop(4*minute, 1))}, stuckAt("3625") + empty + prompt, ""},
 		{Ahead, run{behave: service(1, 1, func(c *consumer) { c.committed = 1 << 20 })}, first, "0@1048576"},

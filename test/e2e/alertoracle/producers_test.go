@@ -306,6 +306,31 @@ func TestAPageEndsSoonAfterAnotherIDHasTakenOver(t *testing.T) {
 	}
 }
 
+func TestTheRecoveryOfItsGroupEndsTheSeriesOfAnIdleID(t *testing.T) {
+	const begins, fixed = 15 * minute, 30 * minute
+	for name, c := range map[string]struct {
+		recovers time.Duration
+		want     bool
+	}{"the group recovers": {fixed, false}, "the group stays stopped": {never, true}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			v := verdictsOf(t, fixed+2*minute, nil, func(w *world) {
+				w.topic("enriched", partitions)
+				w.busy("orders", partitions).consumer("enricher", w.unless(at(plenty), at(frozen), begins, c.recovers))
+				w.abortsWhen(streamsThread+"2", func() bool { return w.within(begins, fixed) && w.every(3*minute) })
+				w.each(func() {
+					if w.now >= fixed {
+						w.initProducerFor(streamsThread+"1", minute).transact("enriched")
+					}
+				})
+			})
+			if got := v.last.Find(condition.NotCommitting, condition.Subject{Application: "enricher"}); (got != nil) != c.want {
+				t.Errorf("two minutes after the first commit, the condition is %+v", got)
+			}
+		})
+	}
+}
+
 // The pods of these tests are killed at killed, and their transactions have timed out by timedOut.
 const killed, timedOut = 5 * minute, killed + minute + 20*time.Second
 

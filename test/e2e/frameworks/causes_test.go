@@ -217,8 +217,7 @@ func (o *onCall) awaitCatchUp() {
 	}
 }
 
-// awaitEndOfPages requires that the exporter soon has no critical alert. An undecided one sends no page, and may
-// stay: that on a replaced thread's ID lasts twice the longest pause between its aborts, which varies.
+// awaitEndOfPages requires that the exporter soon has no critical alert.
 func (o *onCall) awaitEndOfPages() {
 	kit.Await(o.t, 3*time.Minute, time.Second, func() (lasting string) {
 		resp, err := http.Get("http://" + o.pager.exporters[0] + "/api/v1/alerts")
@@ -227,7 +226,7 @@ func (o *onCall) awaitEndOfPages() {
 		var alerts struct{ Items []diagnose.Alert }
 		o.must(json.NewDecoder(resp.Body).Decode(&alerts))
 		for _, a := range alerts.Items {
-			if a.Severity == "critical" && a.State != "ended" && a.State != "undecided" {
+			if a.Severity == "critical" && a.State != "ended" {
 				lasting += fmt.Sprintf("%s of %s is still %s. ", a.Name, a.Application, a.State)
 			}
 		}
