@@ -1,12 +1,14 @@
 package alert
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
+	"github.com/lso-exporter/lso-exporter/lag/identity"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
 
@@ -44,7 +46,11 @@ func observesApplication(view *lag.View, a *Alert) bool {
 	if !hasLog && a.Failed.OnAny(view.Hides) {
 		return false // only that topic has shown the failures
 	}
-	return !view.Outages.Clock(outage.Application(a.Application())).Paused() // the application's failures are ignored meanwhile
+	// A producer's failures are ignored while Kafka does not serve it.
+	waits := func(id string) bool {
+		return view.Outages.Clock(outage.Application(identity.Of(a.Application(), id))).Paused()
+	}
+	return !waits("") && !slices.ContainsFunc(slices.Collect(maps.Keys(a.Failed)), waits)
 }
 
 func observesPartition(view *lag.View, a *Alert) bool {

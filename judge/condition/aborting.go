@@ -29,11 +29,11 @@ type aborts struct {
 	committed map[producer]time.Time // by committerOf
 }
 
-// committerOf returns the producer whose commit excuses the aborts of a transactional ID. Unnamed producers are
-// unrelated, even on one topic.
+// committerOf returns the producer whose commit excuses the aborts of a transactional ID. The producers of a shared
+// application can be unrelated, even on one topic.
 func committerOf(subject Subject, id string) producer {
-	if subject.Application == identity.Unnamed {
-		return producer{id: id}
+	if identity.Shared(subject.Application) {
+		return producer{id: identity.Of(subject.Application, id)}
 	}
 	return producer{Subject: subject}
 }

@@ -64,7 +64,7 @@ func servedAs(c *Condition) []outage.Subject {
 	case c.Kind.OfTransaction:
 		return []outage.Subject{outage.Unidentified(c.Topic)}
 	case c.Kind.Level == Application:
-		return []outage.Subject{outage.Application(c.Application)}
+		return []outage.Subject{outage.Application(identity.Of(c.Application, c.Cause.TransactionalID))}
 	case c.Kind.Level == Broker:
 		return []outage.Subject{outage.Anybody}
 	case c.Group == "":

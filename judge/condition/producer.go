@@ -17,11 +17,26 @@ import (
 type producer struct {
 	Subject
 	id string
+	// anyTopic is set only for scattered.
+	anyTopic bool
 }
+
+// scattered stands for a service that has no name, takes a new ID at each start, and fails on another topic each
+// time. Unrelated restarts look the same at first, so it has a condition only once it pages.
+var scattered = producer{Subject: Subject{Application: identity.Unnamed}, anyTopic: true}
 
 // producersOf returns the producers that a transaction counts for.
 func producersOf(subject Subject, id string) [2]producer {
-	return [2]producer{{subject, ""}, {subject, id}}
+	return [2]producer{{Subject: subject}, {Subject: subject, id: instanceOf(subject.Application, id)}}
+}
+
+// instanceOf returns what the transactional IDs of one instance have in common. A subtask of SeaTunnel takes a new
+// ID for each checkpoint, and a healthy job on the same topic must not hide it.
+func instanceOf(application, id string) string {
+	if application == identity.SeaTunnel && id != "" {
+		return identity.Of(application, id)
+	}
+	return id
 }
 
 // includes reports whether a transaction on a topic may be the producer's.
@@ -30,7 +45,7 @@ func (p producer) includes(c Cause, topic string) bool {
 	case p.Application != c.Application:
 		return false
 	case p.id != "":
-		return p.id == c.TransactionalID
+		return p.id == instanceOf(c.Application, c.TransactionalID)
 	}
 	return p.Topic == "" || p.Topic == topic
 }

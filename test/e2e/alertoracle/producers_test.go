@@ -143,6 +143,61 @@ func TestProducersWithOneLabelPageByTheirTopics(t *testing.T) {
 	}
 }
 
+// writesWhen begins a transaction in some ticks, with the ID and the topic of that run, and passes it to then.
+func (w *world) writesWhen(now func() bool, id, topic func(run int) string, then func(*producer)) {
+	runs := 0
+	w.each(func() {
+		if !now() {
+			return
+		}
+		runs++
+		if w.topics[topic(runs)] == nil {
+			w.topic(topic(runs), partitions)
+		}
+		p := w.initProducerFor(id(runs), minute)
+		p.begin(topic(runs))
+		p.write(topic(runs))
+		then(p)
+	})
+}
+
+func TestAProducerThatKeepsFailingKeepsOnePage(t *testing.T) {
+	const restartsEvery = 80 * time.Second
+	always := func(name string) func(int) string { return func(int) string { return name } }
+	commits, aborts, timesOut := func(p *producer) { p.end(true) }, func(p *producer) { p.end(false) }, func(*producer) {}
+	for name, c := range map[string]struct {
+		subject string
+		story
+	}{
+		"on another topic at each start": {"other", story{setup: func(w *world) {
+			tenant := func(run int) string { return fmt.Sprint("tenant", run%8) }
+			w.writesWhen(func() bool { return w.every(restartsEvery) }, newUUIDs(1), tenant, timesOut)
+		}}},
+		"beside a healthy job on its topic": {"SeaTunnel lake", story{setup: func(w *world) {
+			w.writesWhen(func() bool { return w.every(minute) }, subtask(123), always("lake"), aborts)
+			w.writesWhen(func() bool { return true }, subtask(4567), always("lake"), commits)
+		}}},
+		"more slowly, beside a healthy instance": {"billing", story{setup: func(w *world) {
+			w.writesWhen(func() bool { return w.now < 14*minute || w.every(2*minute) }, always("billing-0"), always("bills"), aborts)
+			w.writesWhen(func() bool { return true }, always("billing-1"), always("bills"), commits)
+		}}},
+		"through a fault of the coordinators": {"SeaTunnel lake", story{cluster: spareBrokers, setup: func(w *world) {
+			const down, up = 13*minute + 30*time.Second, 30 * minute
+			w.down(down, up, 1)
+			w.writesWhen(func() bool { return w.every(restartsEvery) && !w.within(down, up+minute) }, subtask(123), always("lake"), timesOut)
+		}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.length = 40 * minute
+			spans := dueSpans(t, c.story)
+			if page := spans[condition.NotCommitting.Alert+" "+c.subject]; len(page) != 1 || !slices.Equal(stillPaging(spans), []string{c.subject}) {
+				t.Errorf("want one page on %s that stays, got %v", c.subject, spans)
+			}
+		})
+	}
+}
+
 func TestAnUnnamedServiceThatCommitsWithOtherIDsDoesNotPage(t *testing.T) {
 	t.Parallel()
 	spans := dueSpans(t, story{length: 20 * minute, setup: func(w *world) {
