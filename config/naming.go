@@ -25,9 +25,44 @@ const ulidPattern = `(?i:[0-7][0-9a-hjkmnp-tv-z]{25})`
 // twelve digits, and a shortened UUID has eight.
 const withHex = `(.+)[-._][0-9a-f]{8,}(?:[-._]\d+)?`
 
-// nameless matches an ID that is only a UUID or a ULID. The built-in patterns would take its last digits
-// for a counter, and the rest for a new application.
-var nameless = regexp.MustCompile(`^(?:` + uuidPattern + `|` + ulidPattern + `)$`)
+const uuidLength, ulidLength = 36, 26
+
+var (
+	onlyUUID = regexp.MustCompile(`^` + uuidPattern + `$`)
+	onlyULID = regexp.MustCompile(`^` + ulidPattern + `$`)
+)
+
+func isUUID(s string) bool { return len(s) == uuidLength && onlyUUID.MatchString(s) }
+func isULID(s string) bool { return len(s) == ulidLength && onlyULID.MatchString(s) }
+
+// isNameless reports whether an ID is only a UUID or a ULID, and perhaps a counter. The built-in
+// patterns would make a new application of each. Before two counters, it is the fixed prefix of a Flink job.
+func isNameless(r release, id string) bool {
+	if isUUID(id) { // its last part can look like a counter
+		return true
+	}
+	id, _ = cutCounter(id)
+	return r != release050 && (isUUID(id) || isULID(id))
+}
+
+// isBareNanoID is isNameless for a NanoID. That is a guess, so it applies only if the list has that pattern.
+func (a *NamingPatterns) isBareNanoID(r release, id string) bool {
+	id, _ = cutCounter(id)
+	_, hasSecondCounter := cutCounter(id)
+	return r != release050 && !hasSecondCounter && isNanoID(id) &&
+		slices.ContainsFunc(a.patterns, func(p applicationPattern) bool { return p.text == nanoID })
+}
+
+// mayHaveULID reports whether an ID has enough letters and digits in a row. It is much faster than the expression.
+func mayHaveULID(id string) bool {
+	run := 0
+	for i := 0; i < len(id) && run < ulidLength; i++ {
+		if run++; classOf(id[i]) == '-' {
+			run = 0
+		}
+	}
+	return run == ulidLength
+}
 
 // generated is a character of the suffixes that Kubernetes generates, which have no vowels.
 const generated = `[bcdf-hj-np-tv-z2456789]`
@@ -55,22 +90,22 @@ var builtinPatterns = map[string][]string{
 		`(.+)-\d+(?:[-._]\d+)?`,
 	},
 	// SeaTunnel<random number>-<checkpoint>. Each subtask has its own number; see identity.Shared.
-	"seatunnel": {`(SeaTunnel)\d+-\d+`},
+	seaTunnel: {`(SeaTunnel)\d+-\d+`},
 	// <name>-<ULID>, and any counters.
-	"ulid": {`(.+?)[-._:]` + ulidPattern + `[-._:\d]*`},
+	ulid: {`(.+?)[-._:]` + ulidPattern + `[-._:\d]*`},
 	// <name>-<NanoID>, and any counters. No expression can tell a NanoID from a name, so beforeNanoID does.
 	nanoID: {},
 	// An ID without digits is the application name.
 	"plain": {`(\D+)`},
 }
 
-const nanoID = "nanoid"
+const seaTunnel, ulid, nanoID = "seatunnel", "ulid", "nanoid"
 
 // laterPatterns are the built-in patterns that release 0.5.0 lacked.
-var laterPatterns = []string{"seatunnel", "ulid", nanoID}
+var laterPatterns = []string{seaTunnel, ulid, nanoID}
 
 // defaultPatterns are ordered from most to least specific.
-var defaultPatterns = []string{"seatunnel", "ulid", "streams", nanoID, "flink", "kubernetes", "connect", "spring", "plain"}
+var defaultPatterns = []string{seaTunnel, ulid, "streams", nanoID, "flink", "kubernetes", "connect", "spring", "plain"}
 
 // defaultApplications compiles defaultPatterns once, because the flags of every command need them.
 var defaultApplications = sync.OnceValue(func() *NamingPatterns {
@@ -133,10 +168,13 @@ const (
 
 // nameIn returns the application that a transactional ID has in a release.
 func (a *NamingPatterns) nameIn(r release, id string) string {
-	hasName := !nameless.MatchString(id) && !isNanoID(id)
+	hasName := !isNameless(r, id) && !a.isBareNanoID(r, id)
 	for _, p := range a.patterns {
 		builtin := builtinPatterns[p.text]
 		if !hasName && builtin != nil || r == release050 && slices.Contains(laterPatterns, p.text) {
+			continue
+		}
+		if p.text == ulid && !mayHaveULID(id) || p.text == seaTunnel && !strings.HasPrefix(id, "SeaTunnel") {
 			continue
 		}
 		if p.text == nanoID {

@@ -1,12 +1,13 @@
 package metrics
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/lso-exporter/lso-exporter/internal/random"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/identity"
 )
@@ -16,105 +17,155 @@ import (
 const (
 	// maxApplications limits the undeclared applications. The configuration limits the declared ones.
 	maxApplications = 200
-	// maxRandomNames limits those whose names look random. It leaves room for some jobs with a fixed UUID.
-	maxRandomNames = 25
-	// familyShare is how many labels a family can take for each one that it leaves free. One family can thus have 150,
-	// which suits a fleet whose names share a prefix.
-	familyShare = 3
+	// lastingMinutes is in how many minutes a name must have had records to count as lasting. An ID that is
+	// made for one transaction has two such minutes at most: those of its start and its end.
+	lastingMinutes = 5
+	// maxOnTrial limits the names that get a label at their first record, and have not lasted yet. It
+	// covers a deployment of several applications, and costs about 1,500 series if random IDs take it all.
+	maxOnTrial = 25
+	// leastIdle is how long a name must have had no record to lose its label. It is four times Kafka's default
+	// limit on a transaction, and lets each label move only once an hour.
+	leastIdle = time.Hour
+	// maxWaiting limits the names without a label whose records are remembered, to about 1 MiB.
+	maxWaiting = 10_000
+	// labelRetention is how long a name is remembered after a view last had it. It is longer than any
+	// transactions.census_interval.
+	labelRetention = 48 * time.Hour
 
 	// otherApplication stands for the rest, as it does for IDs that match no pattern.
 	otherApplication = identity.Unnamed
-	// labelRetention is how long an unused name keeps its label. It is longer than any
-	// transactions.census_interval.
-	labelRetention = 48 * time.Hour
 )
 
-// A family is the names that one generator may have made, if no pattern removes the random part of its IDs.
-// Such names have the same first word, or else the same length. Only one field is set.
-type family struct {
-	firstWord string
-	length    int
+// nameUse is what the views have shown of an undeclared application.
+type nameUse struct {
+	name    string
+	seen    time.Time // in the log or in the count of IDs
+	active  time.Time // the start of its last minute with a record
+	minutes int       // with a record
+	onTrial bool
 }
 
-func nameFamilies(name string) [2]family {
-	firstWord := name
-	if end := strings.IndexFunc(name, separatesWords); end > 0 {
-		firstWord = name[:end]
-	}
-	return [2]family{{firstWord: firstWord}, {length: len(name)}}
+func (u *nameUse) lasts() bool { return u.minutes >= lastingMinutes }
+
+func longestIdleFirst(a, b *nameUse) int {
+	return cmp.Or(a.active.Compare(b.active), strings.Compare(a.name, b.name))
 }
 
-func separatesWords(r rune) bool { return strings.ContainsRune("-._:/ ", r) }
-
-func hasRandomWord(name string) bool {
-	return slices.ContainsFunc(strings.FieldsFunc(name, separatesWords), random.Looks)
-}
-
-// applicationLabels maps any number of applications to a bounded set of label values. It is safe
-// for concurrent use.
+// applicationLabels maps any number of applications to a bounded set of label values. It tells random IDs from
+// applications by how long they are used, because any name can look random. It is safe for concurrent use.
 type applicationLabels struct {
-	mu   sync.Mutex
-	used map[string]time.Time // when each name was last used
-
-	// These count the names of used.
-	families    map[family]int
-	randomNames int
+	mu                sync.Mutex
+	labelled, waiting map[string]*nameUse
 }
 
 func newApplicationLabels() *applicationLabels {
-	return &applicationLabels{used: make(map[string]time.Time), families: make(map[family]int)}
+	return &applicationLabels{labelled: make(map[string]*nameUse), waiting: make(map[string]*nameUse)}
 }
 
-// of returns the name itself, or otherApplication beyond a limit.
+func alwaysHasLabel(name string, view *lag.View) bool {
+	return name == otherApplication || view.Application(name) != nil
+}
+
+// of returns the name itself if it has a label, and otherwise otherApplication.
 func (a *applicationLabels) of(name string, view *lag.View) string {
-	if name == otherApplication || view.Application(name) != nil {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.labelled[name] != nil || alwaysHasLabel(name, view) {
 		return name
 	}
+	return otherApplication
+}
+
+// assign decides which names have labels in a view. It returns those that have lost theirs to another name.
+func (a *applicationLabels) assign(view *lag.View) (displaced []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	last, known := a.used[name]
-	if !known && !a.hasRoomFor(name) {
-		return otherApplication
+	maps.DeleteFunc(a.labelled, func(name string, u *nameUse) bool {
+		return view.Ended.Sub(u.seen) > labelRetention || alwaysHasLabel(name, view)
+	})
+	maps.DeleteFunc(a.waiting, func(_ string, u *nameUse) bool { return view.Ended.Sub(u.seen) > labelRetention })
+	if len(a.labelled) == 0 { // at a start, the busy applications must not wait
+		a.admitCounted(view)
 	}
-	if !known || !last.Equal(view.Ended) {
-		kept := strings.Clone(name) // the name is a part of its ID
-		a.used[kept] = view.Ended
-		if !known {
-			a.count(kept, 1)
+	displaced = a.admitActive(a.observeLog(view), view.Ended)
+	a.admitCounted(view)
+	if excess := len(a.waiting) - maxWaiting; excess > 0 {
+		for _, u := range slices.SortedFunc(maps.Values(a.waiting), longestIdleFirst)[:excess] {
+			delete(a.waiting, u.name)
 		}
 	}
-	return name
+	return displaced
 }
 
-func (a *applicationLabels) hasRoomFor(name string) bool {
-	free := maxApplications - len(a.used)
-	for _, f := range nameFamilies(name) {
-		if a.families[f] >= familyShare*free {
-			return false
+// admitCounted gives free labels to the names that only the count of IDs has shown. They have no histograms.
+func (a *applicationLabels) admitCounted(view *lag.View) {
+	counts, _ := view.TransactionalIDs.Get()
+	for _, c := range counts {
+		if u := a.labelled[c.Application]; u != nil {
+			u.seen = view.Ended
+		} else if len(a.labelled) < maxApplications && a.waiting[c.Application] == nil && !alwaysHasLabel(c.Application, view) {
+			name := strings.Clone(c.Application) // the name is a part of its ID
+			a.labelled[name] = &nameUse{name: name, seen: view.Ended}
 		}
-	}
-	return a.randomNames < maxRandomNames || !hasRandomWord(name)
-}
-
-func (a *applicationLabels) count(name string, change int) {
-	for _, f := range nameFamilies(name) {
-		if a.families[f] += change; a.families[f] == 0 {
-			delete(a.families, f)
-		}
-	}
-	if hasRandomWord(name) {
-		a.randomNames += change
 	}
 }
 
-// expire frees the names that are no longer used.
-func (a *applicationLabels) expire(now time.Time) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for name, used := range a.used {
-		if now.Sub(used) > labelRetention {
-			delete(a.used, name)
-			a.count(name, -1)
+// observeLog records which names have records, and returns those of them that have no label.
+func (a *applicationLabels) observeLog(view *lag.View) (candidates []*nameUse) {
+	if view.TransactionLog == nil {
+		return nil
+	}
+	for _, name := range view.TransactionLog.Applications {
+		if alwaysHasLabel(name, view) {
+			continue
+		}
+		u := a.labelled[name]
+		if u == nil {
+			if u = a.waiting[name]; u == nil {
+				u = &nameUse{name: strings.Clone(name)}
+				a.waiting[u.name] = u
+			}
+			candidates = append(candidates, u)
+		}
+		u.seen = view.Ended
+		if minute := view.Ended.Truncate(time.Minute); minute.After(u.active) {
+			u.active = minute
+			u.minutes++
 		}
 	}
+	return candidates
+}
+
+// admitActive gives labels to candidates, first to those that have lasted longest. If no label is free, a
+// lasting name takes that of the name that has been idle longest.
+func (a *applicationLabels) admitActive(candidates []*nameUse, now time.Time) (displaced []string) {
+	var idle []*nameUse
+	onTrial := 0
+	for _, u := range a.labelled {
+		if u.onTrial && !u.lasts() {
+			onTrial++
+		}
+		if now.Sub(u.active) > leastIdle {
+			idle = append(idle, u)
+		}
+	}
+	slices.SortFunc(idle, longestIdleFirst)
+	slices.SortStableFunc(candidates, func(a, b *nameUse) int { return b.minutes - a.minutes })
+	for _, u := range candidates {
+		switch isFree := len(a.labelled) < maxApplications; {
+		case isFree && u.lasts():
+		case isFree && onTrial < maxOnTrial:
+			u.onTrial = true
+			onTrial++
+		case u.lasts() && len(idle) > 0:
+			displaced = append(displaced, idle[0].name)
+			delete(a.labelled, idle[0].name)
+			idle = idle[1:]
+		default:
+			return displaced
+		}
+		delete(a.waiting, u.name)
+		a.labelled[u.name] = u
+	}
+	return displaced
 }

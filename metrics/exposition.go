@@ -41,6 +41,7 @@ func (e *Exposition) Succeed(options Options) *Exposition {
 	self.forget(options.Without)
 	next := newExposition(options, self)
 	if last := e.page.Load(); last != nil {
+		self.log.assignLabels(last.objects.View)
 		next.show(last.objects.Result, last)
 	}
 	return next
@@ -68,6 +69,7 @@ func (e *Exposition) Withdraw() { e.page.Store(nil) }
 // panics if the view holds an object twice.
 func (e *Exposition) Publish(judged judge.Result) {
 	view := judged.View
+	e.Self.log.assignLabels(view)
 	for metric, n := range e.show(judged, e.page.Load()) {
 		e.Self.counter(seriesCut, metric).Add(float64(n))
 	}

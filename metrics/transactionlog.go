@@ -117,7 +117,6 @@ func (s *logSums) announce(view *lag.View) {
 		}
 	}
 	s.expire(view)
-	s.applications.expire(view.Ended)
 }
 
 // applicationRetention is how long an application without transactional IDs and
@@ -126,16 +125,31 @@ const applicationRetention = 24 * time.Hour
 
 func (s *logSums) expire(view *lag.View) {
 	for name, seen := range s.seen {
-		if view.Ended.Sub(seen) <= applicationRetention && !view.HidesTransactionLog() && view.LogAccess != lag.LogDenied {
-			continue
+		if view.Ended.Sub(seen) > applicationRetention || view.HidesTransactionLog() || view.LogAccess == lag.LogDenied {
+			s.remove(name)
 		}
-		delete(s.seen, name)
-		for _, vec := range []*prometheus.MetricVec{
-			s.completed.MetricVec, s.initialized.MetricVec, s.takenOver.MetricVec,
-			s.duration.MetricVec, s.completion.MetricVec, s.partitions.MetricVec,
-		} {
-			vec.DeletePartialMatch(prometheus.Labels{"application": name})
-		}
+	}
+}
+
+// assignLabels must precede every use of a view's labels. An application that loses its label loses its
+// series. Their values move nowhere, so no counter falls and no transaction counts twice.
+func (s *logSums) assignLabels(view *lag.View) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, application := range s.applications.assign(view) {
+		name, _ := LabelValue(application)
+		s.remove(name)
+	}
+}
+
+// remove deletes the series that have a label value.
+func (s *logSums) remove(name string) {
+	delete(s.seen, name)
+	for _, vec := range []*prometheus.MetricVec{
+		s.completed.MetricVec, s.initialized.MetricVec, s.takenOver.MetricVec,
+		s.duration.MetricVec, s.completion.MetricVec, s.partitions.MetricVec,
+	} {
+		vec.DeletePartialMatch(prometheus.Labels{"application": name})
 	}
 }
 

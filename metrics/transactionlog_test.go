@@ -12,7 +12,7 @@ import (
 func TestTransactionHistograms(t *testing.T) {
 	e := NewExposition(Options{Now: func() time.Time { return sweepEnd }})
 	v := aView()
-	v.TransactionLog = &lag.TransactionLog{Ended: []lag.EndedTransaction{
+	v.TransactionLog = &lag.TransactionLog{Applications: []string{"billing"}, Ended: []lag.EndedTransaction{
 		{Application: "billing", Result: lag.Committed, Duration: lag.KnownInt(3 * time.Second), Completion: lag.KnownInt(100 * time.Millisecond), Partitions: lag.KnownInt(5)},
 		{Application: "billing", Result: lag.Committed, Duration: lag.KnownInt(time.Second)},
 	}}
