@@ -109,10 +109,11 @@ func (r *reporter) collectionErrors() {
 			sentence += "; it came with Kafka " + version
 		}
 		apiNotNeeded := known && gap.harmless && !r.hidesVerdict(m.API)
-		r.omit(NotChecked{
-			Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence,
-			Harmless: apiNotNeeded || r.selected.elsewhere(m.Resource) || r.unrelatedError(m.Resource),
-		})
+		harmless := apiNotNeeded || r.selected.elsewhere(m.Resource) || r.unrelatedError(m.Resource)
+		if !harmless {
+			sentence += r.explainConnection(m.Resource)
+		}
+		r.omit(NotChecked{Kind: string(m.Kind), Subject: m.Subject, Count: m.Count, Detail: m.Detail, Sentence: sentence, Harmless: harmless})
 	}
 	for _, g := range r.Groups {
 		if !r.seesGroup(g) && !r.hasGroupError(g) {

@@ -82,6 +82,7 @@ func pausing(basis lag.Basis) scene {
 // besideBlocked is a scene of a group without commits, beside a blocked group on another topic.
 func besideBlocked(committed lag.Offset, state lag.GroupState) scene {
 	return over(20*time.Minute, func(v *lag.View) {
+		v.Coverage.TransactionLog, v.PastLog.State = true, lag.PastLogExamined
 		group(v, "billing", "orders", 3, committed, state)
 		held(v, "payments", 1, blocker(lag.Hanging, lag.CompleteCommit, time.Hour))
 		group(v, "shipping", "payments", 1, 9123, lag.StateBlocked).BlockedFor = lag.KnownInt(time.Hour)

@@ -1,11 +1,13 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/lso-exporter/lso-exporter/internal/quote"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 	"github.com/lso-exporter/lso-exporter/lag/outage"
 )
@@ -34,6 +36,8 @@ type Producer struct {
 	lag.Writer
 	// Topics are those to which it was seen to write, sorted.
 	Topics []string
+	// doubt says why it may also write to other topics, or is empty.
+	doubt string
 }
 
 // Name names the producer in a sentence.
@@ -44,7 +48,30 @@ func (p Producer) Name() string {
 	return "transactional ID " + quote.Name(p.ID)
 }
 
-func (p Producer) unseen() bool { return len(p.Topics) == 0 }
+// These say why a producer may write to any topic.
+const (
+	noneSeen      = "none of its transactions was seen"
+	tooManyTopics = "it has more topics than the exporter remembers"
+)
+
+// unreadLog says why the exporter does not see every producer's transactions, or returns "".
+func (r *reporter) unreadLog() string {
+	switch v := r.view; {
+	case !v.Coverage.TransactionLog:
+		return "the exporter does not read the transaction log"
+	case v.HidesTransactionLog():
+		return "the cluster does not show its transaction log"
+	case v.LogAccess == lag.LogAbsent:
+		return "" // there are no transactions
+	case r.judged.LogGap.State == condition.GapOpen:
+		return "the exporter may not read the transaction log"
+	case v.LogCoverage.Applications.IsKnown():
+		return "a topic filter limits the transaction log"
+	case slices.Contains(v.LogCoverage.Unread, true):
+		return "a part of the transaction log is unread"
+	}
+	return ""
+}
 
 // selectedProducers returns the selected applications that have producers, and the selected transactional IDs.
 func (r *reporter) selectedProducers() (list []Producer) {
@@ -67,21 +94,32 @@ func (r *reporter) selectedProducers() (list []Producer) {
 	for w, outputs := range r.outputs {
 		for _, key := range []lag.Writer{{Application: w.Application}, {ID: w.ID}} {
 			if topics := topicsOf[key]; topics != nil && key != (lag.Writer{}) {
-				for _, o := range outputs {
+				merged := r.outputs[lag.Writer{Application: w.Application}] // may have earlier outputs of this ID
+				for _, o := range slices.Concat(outputs, merged) {
 					topics[o.Topic] = true
 				}
 			}
 		}
 	}
 	for i := range list {
-		list[i].Topics = slices.Sorted(maps.Keys(topicsOf[list[i].Writer]))
+		p, topics := &list[i], topicsOf[list[i].Writer]
+		switch {
+		case len(topics) == 0:
+			p.doubt = noneSeen
+		case topics[lag.MoreOutputs.Topic], r.outputs.Truncated(lag.Writer{}):
+			p.doubt = tooManyTopics
+		default:
+			p.doubt = r.unreadLog()
+		}
+		delete(topics, lag.MoreOutputs.Topic)
+		p.Topics = slices.Sorted(maps.Keys(topics))
 	}
 	return list
 }
 
-// writesOnlyElsewhere reports whether each selected producer was seen to write, and none to a topic.
+// writesOnlyElsewhere reports whether the topics of each selected producer are known, and a topic is not among them.
 func (r *reporter) writesOnlyElsewhere(topic string) bool {
-	return !slices.ContainsFunc(r.report.producers, func(p Producer) bool { return p.unseen() || slices.Contains(p.Topics, topic) })
+	return !slices.ContainsFunc(r.report.producers, func(p Producer) bool { return p.doubt != "" || slices.Contains(p.Topics, topic) })
 }
 
 // connectionTo returns why the transactions of a topic concern the selection, or "" if they do not. The words
@@ -102,27 +140,69 @@ func (r *reporter) connectionTo(topic string) string {
 	if at := slices.IndexFunc(producers, func(p Producer) bool { return slices.Contains(p.Topics, topic) }); at >= 0 {
 		return "to which " + producers[at].Name() + " writes"
 	}
-	at := slices.IndexFunc(producers, Producer.unseen)
-	if at < 0 || r.heldByOthers(topic) {
-		return ""
+	if connection := r.outputsOfGroups().connections[topic]; connection != "" {
+		return connection
 	}
-	return fmt.Sprintf("to which %s may write, as none of its transactions was seen", producers[at].Name())
+	if at := slices.IndexFunc(producers, func(p Producer) bool { return p.doubt != "" }); at >= 0 {
+		return mayWrite(producers[at].Name(), producers[at].doubt)
+	}
+	return ""
 }
 
-// heldByOthers reports whether some producer holds a partition of a topic, and the selection names none that may.
-func (r *reporter) heldByOthers(name string) (held bool) {
-	topic := r.view.Topic(name)
-	if topic == nil {
-		return false
+func mayWrite(producer, doubt string) string {
+	return fmt.Sprintf("to which %s may write, as %s", producer, doubt)
+}
+
+// groupOutputs says where the producers of the selected groups write, in the words of connectionTo.
+type groupOutputs struct {
+	connections map[string]string // by topic
+	// doubt applies to all other topics. It is empty if the outputs are known.
+	doubt string
+}
+
+func (r *reporter) outputsOfGroups() *groupOutputs {
+	if r.groupOutputs != nil {
+		return r.groupOutputs
 	}
-	for i := range topic.Partitions {
-		p := &topic.Partitions[i]
-		if !p.LastStable.IsKnown() || p.Blocker != nil && (p.Blocker.TransactionalID == "" || r.namesHolder(p)) {
-			return false
+	out := &groupOutputs{connections: make(map[string]string)}
+	r.groupOutputs = out
+	if !r.Unending || len(r.selected.groups) == 0 {
+		return out
+	}
+	doubt := func(group, why string) {
+		out.doubt = cmp.Or(out.doubt, mayWrite("the producer of group "+quote.Name(group), why))
+	}
+	p, hasWriter := r.pipelines(), make(map[string]bool)
+	for _, w := range p.writers {
+		groups := slices.DeleteFunc(slices.Clone(p.groupsOf(w)), func(g *lag.GroupView) bool { return !r.selected.NamesGroup(g.Name) })
+		if len(groups) == 0 {
+			continue
 		}
-		held = held || p.Blocker != nil
+		for _, g := range groups {
+			hasWriter[g.Name] = true
+		}
+		connection := fmt.Sprintf("to which producer %s writes, probably for group %s", quote.Name(cmp.Or(w.ID, w.Application)), quote.Name(groups[0].Name))
+		for _, o := range r.outputs[w] {
+			out.connections[o.Topic] = cmp.Or(out.connections[o.Topic], connection)
+		}
+		if r.outputs.Truncated(w) {
+			doubt(groups[0].Name, tooManyTopics)
+		}
 	}
-	return held
+	for _, g := range r.selected.groups {
+		if why := r.unreadLog(); why != "" {
+			doubt(g.Name, why)
+		} else if !hasWriter[g.Name] && r.SeenProducers != nil && r.SeenProducers(cmp.Or(g.Application, g.Name)) {
+			doubt(g.Name, noneSeen)
+		}
+	}
+	return out
+}
+
+// connectionToUnread is connectionTo for a topic that the exporter cannot read. Such a topic may also hold up a
+// group through an earlier stage, or through a producer that was not seen.
+func (r *reporter) connectionToUnread(topic string) string {
+	return cmp.Or(r.connectionTo(topic), r.upstreamInputs()[topic], r.outputsOfGroups().doubt)
 }
 
 // unrelatedError reports whether a collection error is about a topic or a group that a running exporter knows to be
@@ -136,5 +216,18 @@ func (r *reporter) unrelatedError(about lag.Resource) bool {
 	case about.Type != lag.ResourceTopic, topic == nil, topic.Unreadable, topic.Internal:
 		return false
 	}
-	return r.connectionTo(about.Name) == "" && !slices.Contains(r.topicsOfGroups(), about.Name)
+	return r.connectionToUnread(about.Name) == "" && !slices.Contains(r.topicsOfGroups(), about.Name)
+}
+
+// explainConnection continues the sentence of an error with how its topic concerns the selection. It returns ""
+// if that is obvious or unknown.
+func (r *reporter) explainConnection(about lag.Resource) string {
+	if !r.Unending || about.Type != lag.ResourceTopic || r.selected.HasWholeTopic(about.Name) {
+		return ""
+	}
+	topic, connection := r.view.Topic(about.Name), r.connectionToUnread(about.Name)
+	if topic == nil || topic.Internal || connection == "" {
+		return ""
+	}
+	return "; it is a topic " + connection
 }

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -27,6 +28,7 @@ func TestAnIncidentWithoutAnOwnerConcernsOnlyTheWritersOfItsTopic(t *testing.T) 
 		for output, healthy := range map[string]bool{"orders": true, "payments": false, "": false} {
 			report := over(20*time.Minute, func(v *lag.View) {
 				incident(v)
+				v.Coverage.TransactionLog = true
 				partition(v, "orders", 0).HolderID = "invoicing-0"
 				if output != "" {
 					v.TransactionLog = &lag.TransactionLog{Outputs: lag.Outputs{{Application: "invoicing", ID: "invoicing-0"}: {{Topic: output}}}}
@@ -35,6 +37,30 @@ func TestAnIncidentWithoutAnOwnerConcernsOnlyTheWritersOfItsTopic(t *testing.T) 
 			if (report.Status == Healthy) != healthy {
 				t.Errorf("%s, and the output %q: %s", name, output, report.Summary)
 			}
+		}
+	}
+}
+
+func TestAQuietGroupNeedsTheWholeLog(t *testing.T) {
+	for why, change := range map[string]func(v *lag.View, sweep int){
+		"a part of the transaction log is unread": func(v *lag.View, _ int) { v.LogCoverage.Unread = []bool{false, true} },
+		"before the exporter's start is unread":   func(v *lag.View, _ int) { v.PastLog.Cut = true },
+		"the transaction log was denied earlier": func(v *lag.View, sweep int) {
+			if sweep == 0 {
+				v.LogAccess = lag.LogDenied
+			}
+		},
+	} {
+		s := scene{sweeps: []time.Duration{20 * time.Minute, 0}, change: func(v *lag.View, sweep int) {
+			v.Coverage.TransactionLog, v.PastLog.State = true, lag.PastLogExamined
+			held(v, "orders", 3, blocker(lag.Hanging, lag.CompleteCommit, time.Hour))
+			group(v, "invoicing", "payments", 0, 10586, lag.StateCaughtUp)
+			group(v, "pricing", "orders", 3, 9123, lag.StateBlocked)
+			change(v, sweep)
+		}}
+		report := s.about(ofExporter).about(func(o *Options) { o.Groups = []string{"invoicing"} }).watch().Report()
+		if report.Status != Unknown || !strings.Contains(report.Summary, why) {
+			t.Errorf("%s: %s", why, report.Summary)
 		}
 	}
 }

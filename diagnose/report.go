@@ -193,6 +193,10 @@ type reporter struct {
 	consumed map[condition.Subject]bool
 	// relatedIDs holds the transactional IDs to which the selected groups' alerts refer, once they were needed.
 	relatedIDs map[string]bool
+	// stages, groupOutputs and upstream describe the pipelines around the selected groups, once they were needed.
+	stages       *pipelines
+	groupOutputs *groupOutputs
+	upstream     map[string]string
 	// lostMarkers names a transaction that has lost a marker, by its ID and by its application.
 	lostMarkers map[string]string
 	// alerting holds the selection's alerts that have not ended, most urgent first.

@@ -13,12 +13,15 @@ import (
 
 // selectsEnded reports whether an ended hang belongs to the selection.
 func (r *reporter) selectsEnded(e lag.EndedHang) bool {
-	if r.selected.HasWholeTopic(e.Topic) || r.reads(e.Topic, outage.AnyPartition) {
-		return true
-	}
-	if e.TransactionalID == "" && e.Application == "" && r.writesOnlyElsewhere(e.Topic) {
-		return false
-	}
+	foreign := e.TransactionalID == "" && e.Application == "" && r.writesOnlyElsewhere(e.Topic)
+	return r.selectsTopicOf(e) || !foreign && r.maySelectProducerOf(e)
+}
+
+func (r *reporter) selectsTopicOf(e lag.EndedHang) bool {
+	return r.selected.HasWholeTopic(e.Topic) || r.reads(e.Topic, outage.AnyPartition)
+}
+
+func (r *reporter) maySelectProducerOf(e lag.EndedHang) bool {
 	if len(r.producers()) > 0 {
 		application := e.Application
 		if p := r.partition(e.Topic, e.Partition); application == "" && p != nil {
@@ -114,10 +117,11 @@ func (r *reporter) uncheckedHangs() {
 	}
 }
 
-// unreadableProof returns the unreadable sources that can have proof on the selection.
+// unreadableProof returns the unreadable sources that can have proof on the selection. Such a source hides its
+// transactional ID, and can be older than all that the exporter knows of a producer's topics.
 func (r *reporter) unreadableProof() []lag.UnreadableProof {
 	return slices.DeleteFunc(slices.Clone(r.view.Proof.Unreadable), func(u lag.UnreadableProof) bool {
-		return u.Hang.Topic != "" && !r.selectsEnded(u.Hang)
+		return u.Hang.Topic != "" && !r.selectsTopicOf(u.Hang) && !r.maySelectProducerOf(u.Hang)
 	})
 }
 

@@ -24,25 +24,23 @@ func (r *reporter) checkUpstream() {
 	if !r.Unending || len(r.selected.groups) == 0 {
 		return
 	}
-	p := pipelines{reporter: r, blocked: make(map[string]bool), alerted: make(map[string]bool), visited: make(map[string]bool)}
+	blockedGroups := make(map[string]bool)
 	for i := range r.decided.All {
-		a := &r.decided.All[i]
-		p.alerted[a.Group] = true
-		if a.Kind == condition.Blocked && a.State != alert.Ended && !r.selected.NamesGroup(a.Group) {
-			p.blocked[a.Group] = true
+		if a := &r.decided.All[i]; a.Kind == condition.Blocked && a.State != alert.Ended && !r.selected.NamesGroup(a.Group) {
+			blockedGroups[a.Group] = true
 		}
 	}
-	if len(p.blocked) == 0 {
+	if len(blockedGroups) == 0 {
 		return
 	}
-	p.index()
+	p, visited := r.pipelines(), make(map[string]bool)
 	for _, g := range r.selected.groups {
 		if !p.mayStarve(g) {
 			continue
 		}
-		blocked, connection := p.upstreamOf(g)
+		blocked, connection := p.upstreamOf(g, visited, func(source *lag.GroupView) bool { return blockedGroups[source.Name] })
 		if blocked == "" {
-			blocked, connection = p.unseenUpstreamOf(g)
+			blocked, connection = p.unseenUpstreamOf(g, slices.Sorted(maps.Keys(blockedGroups)))
 		}
 		if blocked != "" {
 			r.omit(mayBeDownstream.of("pipeline", quote.Name(g.Name), quote.Name(blocked), connection))
@@ -51,25 +49,66 @@ func (r *reporter) checkUpstream() {
 	}
 }
 
-// pipelines follows the input of groups back to a blocked group.
+// upstreamInputs returns the topics that the earlier stages of the quiet selected groups read. Each has its
+// connection, in the words of connectionTo.
+func (r *reporter) upstreamInputs() map[string]string {
+	if r.upstream != nil {
+		return r.upstream
+	}
+	r.upstream = make(map[string]string)
+	visited, noted := make(map[string]bool), make(map[string]bool)
+	for _, g := range r.selected.groups {
+		if p := r.pipelines(); p.mayStarve(g) {
+			p.upstreamOf(g, visited, func(source *lag.GroupView) bool {
+				if !noted[source.Name] {
+					noted[source.Name] = true
+					for _, topic := range inputsOf(source) {
+						r.upstream[topic] = fmt.Sprintf("which group %s reads, probably upstream of group %s", quote.Name(source.Name), quote.Name(g.Name))
+					}
+				}
+				return false
+			})
+		}
+	}
+	return r.upstream
+}
+
+// pipelines links groups to the producers that write their input and their output.
 type pipelines struct {
 	*reporter
-	// These are sets of groups. alerted have an alert in any state, and visited lead to no blocked group.
-	blocked, alerted, visited map[string]bool
+	// alerted has the groups with an alert in any state.
+	alerted map[string]bool
 
-	writersOf map[string][]lag.Writer // by topic, sorted
+	// These are sorted. The truncated writers may write to any topic.
+	writers, truncated []lag.Writer
+	writersOf          map[string][]lag.Writer // by topic
 	// named and storedIn have the groups that can be a writer's: by its names, and by the partition of
 	// __consumer_offsets to which it commits.
 	named    map[lag.Writer][]*lag.GroupView
 	storedIn map[int32][]*lag.GroupView
 }
 
+func (r *reporter) pipelines() *pipelines {
+	if r.stages == nil {
+		r.stages = &pipelines{reporter: r, alerted: make(map[string]bool)}
+		for i := range r.decided.All {
+			r.stages.alerted[r.decided.All[i].Group] = true
+		}
+		r.stages.index()
+	}
+	return r.stages
+}
+
 func (p *pipelines) index() {
 	p.writersOf, p.named, p.storedIn = make(map[string][]lag.Writer), make(map[lag.Writer][]*lag.GroupView), make(map[int32][]*lag.GroupView)
-	var byName identity.Index[lag.Writer]
-	for _, w := range slices.SortedFunc(maps.Keys(p.outputs), func(a, b lag.Writer) int {
+	p.writers = slices.SortedFunc(maps.Keys(p.outputs), func(a, b lag.Writer) int {
 		return cmp.Or(cmp.Compare(a.Application, b.Application), cmp.Compare(a.ID, b.ID))
-	}) {
+	})
+	var byName identity.Index[lag.Writer]
+	for _, w := range p.writers {
+		if p.outputs.Truncated(w) {
+			p.truncated = append(p.truncated, w)
+		}
 		byName.Add(w.Application, w)
 		byName.Add(w.ID, w)
 		for _, o := range p.outputs[w] {
@@ -88,26 +127,31 @@ func (p *pipelines) index() {
 	}
 }
 
-// upstreamOf returns a blocked group whose output leads to a group, and the last step of that way. Both are
-// empty if there is none.
-func (p *pipelines) upstreamOf(g *lag.GroupView) (blocked, connection string) {
-	p.visited[g.Name] = true
+// upstreamOf returns a wanted group whose output leads to a group, and the last step of that way. Both are
+// empty if there is none. The visited groups lead to no wanted group.
+func (p *pipelines) upstreamOf(g *lag.GroupView, visited map[string]bool, wanted func(*lag.GroupView) bool) (found, connection string) {
+	visited[g.Name] = true
 	for _, topic := range inputsOf(g) {
 		if p.selected.NamesGroup(g.Name) && !p.selected.namesGroupOn(g.Name, topic) {
 			continue
 		}
-		for _, w := range p.writersOf[topic] {
+		for i, w := range slices.Concat(p.writersOf[topic], p.truncated) {
 			for _, source := range p.groupsOf(w) {
 				switch {
-				case p.blocked[source.Name]:
-					blocked = source.Name
-				case !p.visited[source.Name] && p.mayStarve(source):
-					blocked, _ = p.upstreamOf(source)
+				case wanted(source):
+					found = source.Name
+				case !visited[source.Name] && p.mayStarve(source):
+					found, _ = p.upstreamOf(source, visited, wanted)
 				}
-				if blocked != "" {
-					return blocked, fmt.Sprintf("it reads topic %s, which producer %s writes, probably for group %s",
-						quote.Name(topic), quote.Name(cmp.Or(w.ID, w.Application)), quote.Name(source.Name))
+				if found == "" {
+					continue
 				}
+				writes := "writes"
+				if i >= len(p.writersOf[topic]) {
+					writes = "may write among its many topics"
+				}
+				return found, fmt.Sprintf("it reads topic %s, which producer %s %s, probably for group %s",
+					quote.Name(topic), quote.Name(cmp.Or(w.ID, w.Application)), writes, quote.Name(source.Name))
 			}
 		}
 	}
@@ -132,17 +176,31 @@ func (p *pipelines) groupsOf(w lag.Writer) []*lag.GroupView {
 	return stored
 }
 
-// unseenUpstreamOf is upstreamOf for a blocked group whose own producer was not seen to write, as if it has been
-// blocked since long before the exporter started. A group that has committed since then has other input.
-func (p *pipelines) unseenUpstreamOf(g *lag.GroupView) (blocked, connection string) {
-	if p.SeenProducers == nil || p.judged.Observed-g.QuietFor >= p.StillAfter {
+// unseenUpstreamOf returns one of the blocked groups whose output the exporter may have missed, and why.
+//
+// If the log was read when a group last committed, it shows who wrote that input. Otherwise the input can come from
+// a producer that has been blocked since long before the exporter started.
+func (p *pipelines) unseenUpstreamOf(g *lag.GroupView, blocked []string) (found, connection string) {
+	committedSinceStart := p.judged.Observed-g.QuietFor >= p.StillAfter
+	unread := p.unreadLog()
+	switch gap, past := p.judged.LogGap, p.view.PastLog; {
+	case unread != "":
+	case gap.State == condition.GapClosed && p.view.Ended.Sub(gap.Ended)-g.QuietFor < p.StillAfter:
+		unread = "the transaction log was denied earlier"
+	case !committedSinceStart && (past.State < lag.PastLogRead || past.Cut):
+		unread = "a part of the transaction log from before the exporter's start is unread"
+	}
+	if unread != "" {
+		return blocked[0], "the producers of its input are unknown, as " + unread
+	}
+	if p.SeenProducers == nil || committedSinceStart {
 		return "", ""
 	}
 	seen := make(map[string]bool)
 	for w := range p.outputs {
 		seen[w.Application] = true
 	}
-	for _, name := range slices.Sorted(maps.Keys(p.blocked)) {
+	for _, name := range blocked {
 		if application := cmp.Or(p.view.ApplicationOfGroup(name), name); !seen[application] && p.SeenProducers(application) {
 			return name, fmt.Sprintf("the exporter has not seen to which topics application %s writes", quote.Name(application))
 		}

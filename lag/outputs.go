@@ -23,6 +23,10 @@ type Output struct {
 	Partition int32
 }
 
+// MoreOutputs stands for the outputs that were dropped. A writer that has it may write to any topic. On the zero
+// Writer, it applies to all writers.
+var MoreOutputs = Output{Partition: -1}
+
 // AppendOutputs adds the outputs for some partitions of a topic.
 func AppendOutputs(list []Output, topic string, partitions []int32) []Output {
 	if topic != outage.OffsetsTopic {
@@ -37,8 +41,8 @@ func AppendOutputs(list []Output, topic string, partitions []int32) []Output {
 // Outputs holds where producers were seen to write. A change replaces a list, so a clone of the map stays valid.
 type Outputs map[Writer][]Output
 
-// Add records some outputs of a writer. Beyond the limits, the IDs of each application are merged, and a
-// writer's oldest outputs are dropped.
+// Add records some outputs of a writer. Beyond the limits, the IDs of each application are merged, and
+// MoreOutputs replaces a writer's further topics.
 func (m Outputs) Add(w Writer, outputs ...Output) {
 	if len(outputs) > 0 && len(m) >= maxWriters && m[w] == nil {
 		m.mergeIDs()
@@ -57,13 +61,23 @@ func (m Outputs) add(w Writer, outputs []Output) {
 	list := slices.Clip(m[w])
 	known := len(list)
 	for _, o := range outputs {
-		if !slices.Contains(list, o) {
+		if slices.Contains(list, o) {
+			continue
+		}
+		if len(list) < maxOutputs || o.Topic == outage.OffsetsTopic { // those partitions are few, and show the group
 			list = append(list, o)
+		} else if !slices.Contains(list, MoreOutputs) {
+			list = append(list, MoreOutputs)
 		}
 	}
 	if len(list) > known {
-		m[w] = list[max(0, len(list)-maxOutputs):]
+		m[w] = list
 	}
+}
+
+// Truncated reports whether some outputs of a writer may have been dropped.
+func (m Outputs) Truncated(w Writer) bool {
+	return slices.Contains(m[w], MoreOutputs) || slices.Contains(m[Writer{}], MoreOutputs)
 }
 
 // mergeIDs frees at least half of the map. If the applications alone are too many, it forgets them too.
@@ -76,5 +90,6 @@ func (m Outputs) mergeIDs() {
 	}
 	if len(m) > maxWriters/2 {
 		clear(m)
+		m[Writer{}] = []Output{MoreOutputs}
 	}
 }

@@ -146,6 +146,8 @@ type PastLog struct {
 	Outputs Outputs
 	// PendingTopics have aborted transactions that are still being examined.
 	PendingTopics []string
+	// Cut means that the exporter has given up on a part of that log.
+	Cut bool
 	// Shortfall says what the exporter could not read or examine, or is empty.
 	Shortfall string
 }

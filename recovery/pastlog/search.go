@@ -196,6 +196,7 @@ func (s *search) report(o Options) (past lag.PastLog, elections []Election) {
 	if past.State != lag.PastLogReading && s.now.Sub(s.finished) < period {
 		past.Shortfall = s.shortfall()
 	}
+	past.Cut = s.cut != nil
 	past.Outputs, s.outputs = s.outputs, nil
 	elections, s.elections = s.elections, nil
 	return past, elections
