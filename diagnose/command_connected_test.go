@@ -161,3 +161,17 @@ func TestAProducersOldHangStaysInItsSelection(t *testing.T) {
 		s.DiagnoseExporter("--transactional-id="+id).MustSay(t, 1, `hanging`)
 	})
 }
+
+func TestAHangBehindAnotherStaysInItsApplication(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		kafka := withLedger(t)
+		kafka.LeaveOpen(kafka.Writer("import-7"), kgo.TryCommit, harness.Record("ledger", 0, "entry"))
+		time.Sleep(time.Minute)
+		kafka.LeaveOpen(kafka.Writer("books-0"), kgo.TryCommit, harness.Record("ledger", 0, "entry"))
+		time.Sleep(2 * time.Hour)
+		s := harness.NewSite(t, kafka.Cluster)
+		s.CommitAs("books-1", harness.Record("reports", 0, "entry"))
+		time.Sleep(11 * time.Minute)
+		s.DiagnoseExporter("--application=books").MustSay(t, 1, `books-0`)
+	})
+}

@@ -35,6 +35,9 @@ func (r *reporter) withHangs(p *lag.PartitionView) []*lag.PartitionView {
 	for _, h := range r.evidence[p.Blocker].Behind {
 		behind := *p
 		behind.Blocker, behind.Application, behind.UsualTransaction = h.Blocker, "", lag.OptionalInt[time.Duration]{}
+		if id := h.Blocker.TransactionalID; id != "" && r.ApplicationOfID != nil {
+			behind.Application = r.ApplicationOfID(id)
+		}
 		all = append(all, &behind)
 	}
 	return all

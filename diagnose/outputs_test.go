@@ -1,10 +1,13 @@
 package diagnose
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/lso-exporter/lso-exporter/judge/alert"
+	"github.com/lso-exporter/lso-exporter/judge/condition"
 	"github.com/lso-exporter/lso-exporter/lag"
 )
 
@@ -62,5 +65,38 @@ func TestAQuietGroupNeedsTheWholeLog(t *testing.T) {
 		if report.Status != Unknown || !strings.Contains(report.Summary, why) {
 			t.Errorf("%s: %s", why, report.Summary)
 		}
+	}
+}
+
+func TestUnreadableProofMayBeAnyProducers(t *testing.T) {
+	report := over(20*time.Minute, func(v *lag.View) {
+		v.Coverage.TransactionLog = true
+		v.TransactionLog = &lag.TransactionLog{Outputs: lag.Outputs{{Application: "invoicing", ID: "invoicing-0"}: {{Topic: "orders"}}}}
+		partition(v, "orders", 0).HolderID = "invoicing-0"
+		v.Proof.Unreadable = []lag.UnreadableProof{{Source: "proof", Reason: "truncated", Hang: lag.EndedHang{Topic: "payments", ProducerID: 4012}}}
+	}).about(ofExporter).about(func(o *Options) { o.TransactionalIDs = []string{"invoicing-0"} }).watch().Report()
+	if report.Status == Healthy {
+		t.Error(report.Summary)
+	}
+}
+
+func TestAStageWithItsOwnAlertStillLeadsUpstream(t *testing.T) {
+	w := over(20*time.Minute, func(v *lag.View) {
+		v.Coverage.TransactionLog, v.PastLog.State = true, lag.PastLogExamined
+		v.Topics = append(v.Topics, lag.TopicView{Name: "receipts", Partitions: slices.Clone(v.Topic("payments").Partitions)})
+		v.TransactionLog = &lag.TransactionLog{Outputs: lag.Outputs{
+			{Application: "pricing", ID: "pricing-0"}:     {{Topic: "payments"}},
+			{Application: "invoicing", ID: "invoicing-0"}: {{Topic: "receipts"}},
+		}}
+		held(v, "orders", 3, blocker(lag.Hanging, lag.CompleteCommit, time.Hour))
+		group(v, "invoicing", "payments", 0, 10586, lag.StateCaughtUp)
+		group(v, "mailing", "receipts", 0, 10586, lag.StateCaughtUp)
+		group(v, "pricing", "orders", 3, 9123, lag.StateBlocked)
+	}).about(ofExporter).about(func(o *Options) { o.Groups = []string{"mailing"} }).watch()
+	ended := alert.Alert{Kind: condition.Stopped, State: alert.Ended}
+	ended.Group = "invoicing"
+	w.decided.All = append(w.decided.All, ended)
+	if report := w.Report(); !strings.Contains(report.Summary, "downstream of the blocked group pricing") {
+		t.Error(report.Summary)
 	}
 }

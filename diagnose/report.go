@@ -28,6 +28,8 @@ type Options struct {
 
 	// SeenProducers reports whether an application was seen to have a transactional producer. Nil assumes so.
 	SeenProducers func(application string) bool
+	// ApplicationOfID returns the application of a transactional ID. It may be nil.
+	ApplicationOfID func(id string) string
 	// PossibleGroups returns every name that a declared application's groups can have, or nil if they are
 	// too many. It may be nil.
 	PossibleGroups func(application string) []string

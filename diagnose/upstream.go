@@ -140,7 +140,7 @@ func (p *pipelines) upstreamOf(g *lag.GroupView, visited map[string]bool, wanted
 				switch {
 				case wanted(source):
 					found = source.Name
-				case !visited[source.Name] && p.mayStarve(source):
+				case !visited[source.Name] && p.idle(source):
 					found, _ = p.upstreamOf(source, visited, wanted)
 				}
 				if found == "" {
@@ -210,8 +210,10 @@ func (p *pipelines) unseenUpstreamOf(g *lag.GroupView, blocked []string) (found,
 
 // mayStarve reports whether a group has nothing to read and no recent commit, and no alert of its own says why.
 func (p *pipelines) mayStarve(g *lag.GroupView) bool {
-	return g.QuietFor >= p.StillAfter && !hasUnread(g) && !p.alerted[g.Name]
+	return p.idle(g) && !p.alerted[g.Name]
 }
+
+func (p *pipelines) idle(g *lag.GroupView) bool { return g.QuietFor >= p.StillAfter && !hasUnread(g) }
 
 // hasUnread reports whether a group may have something to read on any partition.
 func hasUnread(g *lag.GroupView) bool {
