@@ -24,6 +24,7 @@ func declaredView() *lag.View {
 	for group, application := range map[string]string{"audit": "books", "invoicing": "invoices", "archive": "mail", "mailer": "mail"} {
 		v.Group(group).Application = application
 	}
+	v.TransactionLog.Outputs.Add(lag.Writer{Application: "invoices", ID: "invoices-0"}, lag.Output{Topic: "sent"})
 	idle := &v.Group("archive").Topics[0]
 	idle.RelievedBy, idle.Partitions[0].HWMLag = "mailer", lag.KnownInt[lag.Count](10000)
 	return v
