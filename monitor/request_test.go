@@ -146,7 +146,7 @@ func TestBrokenConnectionMakesProofUnreachable(t *testing.T) {
 func TestReportWithNullsIsRefused(t *testing.T) {
 	malformed := []string{`"transactions":[{"verdict":"hanging","partitions":null}]`}
 	for field := range reflect.TypeFor[diagnose.Report]().Fields() {
-		if field.Type.Kind() == reflect.Slice && field.Type.Elem().Kind() == reflect.Struct {
+		if field.IsExported() && field.Type.Kind() == reflect.Slice && field.Type.Elem().Kind() == reflect.Struct {
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 			malformed = append(malformed, `"`+name+`":[null]`, `"`+name+`":[{}]`)
 		}
