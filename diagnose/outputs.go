@@ -16,6 +16,9 @@ import (
 
 // noteOutputs remembers where a view shows producers writing.
 func (w *Watch) noteOutputs(view *lag.View) {
+	if view.Complete() {
+		maps.DeleteFunc(w.outputs, func(_ lag.Writer, outputs []lag.Output) bool { return allDeleted(view, outputs) })
+	}
 	w.outputs.AddAll(view.PastLog.Outputs)
 	if log := view.TransactionLog; log != nil {
 		w.outputs.AddAll(log.Outputs)
@@ -29,6 +32,22 @@ func (w *Watch) noteOutputs(view *lag.View) {
 			w.outputs.Add(lag.Writer{Application: p.Application, ID: b.TransactionalID}, outputs...)
 		}
 	}
+}
+
+// allDeleted reports whether a writer has had topics, and a complete view has none of them. A test environment
+// keeps creating and deleting services.
+func allDeleted(view *lag.View, outputs []lag.Output) bool {
+	deleted := false
+	for _, o := range outputs {
+		switch {
+		case o.Topic == outage.OffsetsTopic:
+		case o == lag.MoreOutputs, view.Topic(o.Topic) != nil, view.Hides(o.Topic):
+			return false
+		default:
+			deleted = true
+		}
+	}
+	return deleted
 }
 
 // Producer is a selected application or transactional ID. Only one of the two is set.
