@@ -106,7 +106,8 @@ func TestStateStopsGrowingUnderChurn(t *testing.T) {
 		if seen := before["producer.Tracker.applications"]; seen < services/2 {
 			t.Fatalf("the state has %d applications after %d services", seen, services)
 		}
-		c.run(m, warmUp/2)
+		// Brief names fill their share of the labels, and free it after two days. Whole cycles make the sizes comparable.
+		c.run(m, 4*24*time.Hour)
 		after := footprintOf(m)
 		delete(after, "bufio.Reader.buf") // thousands of bytes for each connection that happens to be open
 		// Ended incidents take months to reach their limits, which package incident tests.
@@ -114,7 +115,7 @@ func TestStateStopsGrowingUnderChurn(t *testing.T) {
 			return field == "incident.History.ended" || strings.HasPrefix(field, "incident.Incident.") || strings.HasPrefix(field, "incident.Alert.")
 		})
 		for field, size := range after {
-			// A leak grows by half. Other sizes vary with the jitter of sweeps and with Kafka's expiry of IDs.
+			// A leak grows by almost half. Other sizes vary with the jitter of sweeps and with Kafka's expiry of IDs.
 			if tolerance := before[field]/5 + 20; size > before[field]+tolerance {
 				t.Errorf("%s has grown from %d to %d elements", field, before[field], size)
 			}
