@@ -169,7 +169,7 @@ func (w *writer) wordsFor(s *stop) words {
 	case gone:
 		return words{
 			wrong:    "has stopped: it has no members",
-			step:     "The application may have exited, or it may hang. Find out why" + restart(", and start it again") + ". " + ifRetired,
+			step:     "The application may have exited, or be hanging. Find out why" + restart(", and start it again") + ". " + ifRetired,
 			evidence: describeEviction(s),
 		}
 	case mayBeRestoring:

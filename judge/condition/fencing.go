@@ -4,13 +4,14 @@ package condition
 // transactional IDs.
 var Fencing = &Kind{
 	Name: "fencing", Alert: "KafkaProducersFencing", Level: Application,
-	Setting:  "alerts.producers_failing",
-	Summary:  "keeps initializing transactional IDs that are in use",
-	Impact:   "Two instances may share a transactional ID and keep fencing each other, or one instance may keep replacing its producer.",
-	NextStep: "Search the application's logs for ProducerFencedException. Give each instance its own transactional ID prefix.",
-	Meaning:  "Transactional IDs that are in use are initialized more than 5 times in 4 minutes, the last within 2 minutes.",
-	Runbook:  "producers-fencing",
-	finder:   func() func(*evaluation) { return make(failures).findTakeovers },
+	Setting: "alerts.producers_failing",
+	Summary: "keeps initializing transactional IDs that are in use",
+	Impact:  "Two instances may share a transactional ID and keep fencing each other, or one instance may keep replacing its producer.",
+	NextStep: "Search the application's logs for ProducerFencedException. If it is there, give each instance its own transactional ID prefix. " +
+		"If not, look for the error after which the application replaces its producer.",
+	Meaning: "Transactional IDs that are in use are initialized more than 5 times in 4 minutes, the last within 2 minutes.",
+	Runbook: "producers-fencing",
+	finder:  func() func(*evaluation) { return make(failures).findTakeovers },
 }
 
 // usualTakeovers is how many takeovers restarts can explain.
