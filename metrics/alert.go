@@ -167,7 +167,7 @@ var alertsCurrent = Metric{
 // follows without a separator.
 func joinedBy(a *alert.Alert) []string {
 	parts := []string{a.Name, a.Group, a.Topic, a.Partition, a.Broker, a.Objective}
-	if a.Topic == "" || a.Subject.Application != "" {
+	if ofProducer := a.Group == "" && a.Subject.Application != ""; ofProducer || a.Topic == "" {
 		parts = append(parts, a.Application())
 	}
 	for i := range parts {

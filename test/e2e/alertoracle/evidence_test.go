@@ -241,7 +241,7 @@ var evidenceStories = []*story{{
 		w.once(breaks+minute, func() { refunds.write(1) })
 	},
 	paged: dueBy{"payout": 22 * minute},
-	says:  map[string][]string{"payout": {"frozen", "!commits_last_record"}},
+	says:  map[string][]string{"payout": {"its consumer does not commit", "!commits_last_record"}},
 }}
 
 func TestWhatIsSeenDecidesThePage(t *testing.T) {
