@@ -198,7 +198,7 @@ func TestGraphOfTransactionDurationIsWithinAThird(t *testing.T) {
 		e := metrics.NewExposition(metrics.Options{Cluster: cluster, Now: func() time.Time { return epoch }})
 		for now := time.Duration(0); now <= end; now += grafana.DefaultScrape {
 			ended := lag.EndedTransaction{Application: "sink", Result: lag.Committed, Duration: lag.KnownInt(d)}
-			view := &lag.View{Ended: epoch, TransactionLog: &lag.TransactionLog{Ended: []lag.EndedTransaction{ended}}}
+			view := &lag.View{Ended: epoch, TransactionLog: &lag.TransactionLog{Ended: []lag.EndedTransaction{ended}, Applications: []string{"sink"}}}
 			e.Publish(judge.New(judge.Options{}).Next(view))
 			for _, j := range jobs {
 				j.scrape(t, cluster, e, now)
