@@ -160,7 +160,7 @@ type Condition struct {
 
 	// Rows are the partitions that a condition of a group concerns.
 	Rows []*lag.GroupPartitionView
-	// Stuck are the rows of a wait that stand still now. Detail has their offsets.
+	// Stuck are the partitions in Rows that have had no commit for Policy.StillAfter. Detail has their offsets.
 	Stuck []*lag.GroupPartitionView
 	// Objective is the lag objective that a group exceeds, as configured.
 	Objective string
